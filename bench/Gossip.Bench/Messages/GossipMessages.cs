@@ -13,6 +13,7 @@ internal static class GossipMessageAgent
     public const int OneWay = MessageTypeNumber.FirstUser;
     public const int Handled = MessageTypeNumber.FirstUser + 1;
     public const int Echo = MessageTypeNumber.FirstUser + 2;
+    public const int Inline = MessageTypeNumber.FirstUser + 3;
 
     /// <summary>The options of both nodes. Messages beyond the queue wait at their sender.</summary>
     public static MessagingOptions Messaging { get; } = new() { HandlerQueue = 1 << 16 };
@@ -35,6 +36,7 @@ internal static class GossipMessageAgent
                 return default;
             },
             new HandlerOptions { Ordering = MessageOrdering.BySender });
+        node.Messages.HandleInline(Inline, (_, _) => count++);
         node.Messages.HandleRequest(Handled, (_, _) => new(MessagePayload.FromText(count.ToString(CultureInfo.InvariantCulture))));
         node.Messages.HandleRequest(Echo, static (context, _) => new(context.Payload));
         Console.Out.WriteLine(node.View.Local.Address);
@@ -48,7 +50,7 @@ internal static class GossipMessageAgent
 }
 
 /// <summary>This library: a node in this process, and one in another.</summary>
-internal sealed class GossipMessages(string? key, Delivery delivery) : IMessageSide
+internal sealed class GossipMessages(string? key, SendStyle style) : IMessageSide
 {
     /// <summary>The most sends under way at the same time.</summary>
     private const int Window = 1024;
@@ -57,7 +59,7 @@ internal sealed class GossipMessages(string? key, Delivery delivery) : IMessageS
 
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly Queue<ValueTask<SendResult>> _unfinished = new(Window);
-    private readonly SendOptions _options = new() { Delivery = delivery, Timeout = Patience };
+    private readonly SendOptions _options = new() { Delivery = style == SendStyle.BestEffort ? Delivery.BestEffort : Delivery.Reliable, Timeout = Patience };
     private MemberProcess? _process;
     private GossipNode? _node;
     private Target _target = Target.All;
@@ -93,38 +95,34 @@ internal sealed class GossipMessages(string? key, Delivery delivery) : IMessageS
         }
     }
 
-    [SuppressMessage("Reliability", "CA2012", Justification = "Each is awaited once: when the window is full, or at the end.")]
-    public async ValueTask SendAsync(byte[] content, CancellationToken cancellationToken)
+    public ValueTask SendAsync(byte[] content, CancellationToken cancellationToken)
     {
-        if (_unfinished.Count == Window)
-        {
-            Check(await _unfinished.Dequeue());
-        }
-
-        // Without a token, like the peer.
-        _unfinished.Enqueue(_node!.Messages.SendAsync(_target, GossipMessageAgent.OneWay, MessagePayload.FromBytes(content), _options, CancellationToken.None));
         _sent++;
+        var payload = MessagePayload.FromBytes(content);
+        return style != SendStyle.Posted ? SendInWindowAsync(payload)
+            : _node!.Messages.TryPost(_other, GossipMessageAgent.Inline, payload) ? default
+            : WaitForRoomAsync(payload);
     }
 
-    public async Task WhenHandledAsync(CancellationToken cancellationToken)
+    public async Task<long> WhenHandledAsync(CancellationToken cancellationToken)
     {
         while (_unfinished.TryDequeue(out var sending))
         {
             Check(await sending);
         }
 
-        // Lost best-effort messages do not count, so the wait ends when the number of handled ones stops rising.
-        for (long before = -1, handled = await HandledAsync(cancellationToken); handled < _sent && handled != before; before = handled, handled = await HandledAsync(cancellationToken))
+        // Best-effort messages can be lost, so the wait ends when the number of handled ones stops rising.
+        var handled = await HandledAsync(cancellationToken);
+        for (var before = -1L; handled < _sent && handled != before; before = handled, handled = await HandledAsync(cancellationToken))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(5), cancellationToken);
         }
+
+        return handled == _sent || style == SendStyle.BestEffort ? handled : throw new MeasurementException($"{handled} of {_sent} reliable messages were handled");
     }
 
-    /// <summary>Gets the part of all sent messages that was handled.</summary>
-    public async Task<double> ArrivedAsync(CancellationToken cancellationToken) => await HandledAsync(cancellationToken) / (double)_sent;
-
-    public async Task RequestAsync(byte[] content, CancellationToken cancellationToken) =>
-        await _node!.Messages.RequestAsync(_other, GossipMessageAgent.Echo, MessagePayload.FromBytes(content), cancellationToken: cancellationToken);
+    public Task RequestAsync(byte[] content, CancellationToken cancellationToken) =>
+        _node!.Messages.RequestAsync(_other, GossipMessageAgent.Echo, MessagePayload.FromBytes(content), cancellationToken: cancellationToken);
 
     public async ValueTask DisposeAsync()
     {
@@ -138,6 +136,22 @@ internal sealed class GossipMessages(string? key, Delivery delivery) : IMessageS
             await _process.DisposeAsync();
         }
     }
+
+    [SuppressMessage("Reliability", "CA2012", Justification = "Each is awaited once: when the window is full, or at the end.")]
+    private async ValueTask SendInWindowAsync(MessagePayload payload)
+    {
+        if (_unfinished.Count == Window)
+        {
+            Check(await _unfinished.Dequeue());
+        }
+
+        // Without a token, like the peer.
+        _unfinished.Enqueue(_node!.Messages.SendAsync(_target, GossipMessageAgent.OneWay, payload, _options, CancellationToken.None));
+    }
+
+    /// <summary>Sends a message that <c>TryPost</c> refused, as the docs recommend.</summary>
+    private async ValueTask WaitForRoomAsync(MessagePayload payload) =>
+        Check(await _node!.Messages.SendAsync(_target, GossipMessageAgent.Inline, payload, _options, CancellationToken.None));
 
     private async Task<long> HandledAsync(CancellationToken cancellationToken) => long.Parse(
         (await _node!.Messages.RequestAsync(_other, GossipMessageAgent.Handled, MessagePayload.Empty, cancellationToken: cancellationToken)).ReadText(), CultureInfo.InvariantCulture);

@@ -18,8 +18,8 @@ internal interface IMessageSide : IAsyncDisposable
     /// </summary>
     ValueTask SendAsync(byte[] content, CancellationToken cancellationToken);
 
-    /// <summary>Completes when the other process has handled all sent messages.</summary>
-    Task WhenHandledAsync(CancellationToken cancellationToken);
+    /// <summary>Completes when the other process has handled all sent messages. Returns how many it has handled since its start.</summary>
+    Task<long> WhenHandledAsync(CancellationToken cancellationToken);
 
     /// <summary>Sends a request to the other process, which returns its content.</summary>
     Task RequestAsync(byte[] content, CancellationToken cancellationToken);

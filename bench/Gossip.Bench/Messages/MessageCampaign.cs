@@ -59,7 +59,7 @@ internal sealed class MessageCampaign(MessageCommandLine command, TextWriter log
 
         foreach (var (key, oneWay, requests) in new[] { (null, MessageMetrics.Reliable, MessageMetrics.Requests), (_key, MessageMetrics.ReliableSealed, MessageMetrics.RequestsSealed) })
         {
-            await using var side = new GossipMessages(key, Delivery.Reliable);
+            await using var side = new GossipMessages(key, SendStyle.Posted);
             await side.StartAsync(cancellationToken);
             await MeasureAsync(side, oneWay, requests, cancellationToken);
         }
@@ -69,13 +69,17 @@ internal sealed class MessageCampaign(MessageCommandLine command, TextWriter log
             return;
         }
 
-        await using var bestEffort = new GossipMessages(null, Delivery.BestEffort);
-        await bestEffort.StartAsync(cancellationToken);
-        foreach (var size in Sizes)
+        foreach (var (key, style, metric) in new[]
         {
-            // Lost messages do not count.
-            var (rate, _) = await MessageSpeed.SendAsync(bestEffort, size, cancellationToken);
-            _results.Add(MessageMetrics.BestEffort, size, Side.Ours, rate * await bestEffort.ArrivedAsync(cancellationToken));
+            (null, SendStyle.Awaited, MessageMetrics.Awaited), (null, SendStyle.BestEffort, MessageMetrics.BestEffort), (_key, SendStyle.BestEffort, MessageMetrics.BestEffortSealed),
+        })
+        {
+            await using var side = new GossipMessages(key, style);
+            await side.StartAsync(cancellationToken);
+            foreach (var size in Sizes)
+            {
+                _results.Add(metric, size, Side.Ours, (await MessageSpeed.SendAsync(side, size, cancellationToken)).Rate);
+            }
         }
     }
 

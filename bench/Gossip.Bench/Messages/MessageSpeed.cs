@@ -7,11 +7,11 @@ namespace Gossip.Bench.Messages;
 internal static class MessageSpeed
 {
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Gets the number of messages per second that the other process handles, and the processor time per message in microseconds, over all
-    /// processes.
+    /// processes. Lost messages do not count.
     /// </summary>
     public static async Task<(double Rate, double Cost)> SendAsync(IMessageSide side, int size, CancellationToken cancellationToken)
     {
@@ -38,7 +38,7 @@ internal static class MessageSpeed
     private static async Task<(long Count, TimeSpan Time)> SendForAsync(IMessageSide side, byte[] content, TimeSpan duration, CancellationToken cancellationToken)
     {
         const int Between = 64; // messages between two readings of the clock
-        var count = 0L;
+        var before = await side.WhenHandledAsync(cancellationToken);
         var start = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(start) < duration)
         {
@@ -46,12 +46,9 @@ internal static class MessageSpeed
             {
                 await side.SendAsync(content, cancellationToken);
             }
-
-            count += Between;
         }
 
-        await side.WhenHandledAsync(cancellationToken);
-        return (count, Stopwatch.GetElapsedTime(start));
+        return (await side.WhenHandledAsync(cancellationToken) - before, Stopwatch.GetElapsedTime(start));
     }
 
     private static async Task<Latencies> RequestForAsync(IMessageSide side, byte[] content, int atOnce, TimeSpan duration, CancellationToken cancellationToken)

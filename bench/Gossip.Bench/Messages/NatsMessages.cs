@@ -58,7 +58,7 @@ internal abstract class NatsMessages(string agent) : IMessageSide
         return PublishAsync(content);
     }
 
-    public async Task WhenHandledAsync(CancellationToken cancellationToken)
+    public async Task<long> WhenHandledAsync(CancellationToken cancellationToken)
     {
         var quiet = TimeSpan.Zero;
         for (long before = -1, handled = await HandledAsync(cancellationToken); handled < _sent; before = handled, handled = await HandledAsync(cancellationToken))
@@ -71,6 +71,8 @@ internal abstract class NatsMessages(string agent) : IMessageSide
 
             await Task.Delay(TimeSpan.FromMilliseconds(5), cancellationToken);
         }
+
+        return _sent;
     }
 
     public Task RequestAsync(byte[] content, CancellationToken cancellationToken) => AskAsync(Echo, content, cancellationToken);
