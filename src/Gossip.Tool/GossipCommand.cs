@@ -7,7 +7,7 @@ namespace Gossip.Tool;
 /// <summary>The tool as a function: arguments in, an exit code out.</summary>
 internal static class GossipCommand
 {
-    /// <summary>The content of a message may begin with @, so it never names a file of arguments.</summary>
+    /// <summary>The parser's settings. Response files (@file) are off, because the content of a message may begin with @.</summary>
     public static ParserConfiguration Parsing { get; } = new() { ResponseFileTokenReplacer = null };
 
     /// <summary>Runs one command line.</summary>

@@ -38,7 +38,8 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 
         Assert.Equal(ExitCode.Success, (await cluster.RunAsync("tags", "add", "canary", "blue", "--node", application.Id.Prefix)).ExitCode);
         Assert.Equal(ExitCode.Success, (await cluster.RunAsync("tags", "remove", "blue", "--node", application.Id.Prefix)).ExitCode);
-        Assert.Equal(ExitCode.Success, (await cluster.RunAsync("meta", "set", "load=7", "--node", application.Id.Prefix)).ExitCode);
+        Assert.Equal(ExitCode.Success, (await cluster.RunAsync("meta", "set", "load=7", "version=1.10", "room=007", "--node", application.Id.Prefix)).ExitCode);
+        Assert.Equal("1.10 007", $"{application.View.Local.Metadata["version"]} {application.View.Local.Metadata["room"]}");
         Assert.Equal(["canary"], application.View.Local.Tags);
         Assert.True(application.View.Local.Metadata.TryGet("load", out long load) && load == 7);
         await cluster.First.WaitForViewAsync(view => view.Find(application.Id)!.Metadata.TryGet("load", out long load) && load == 7, Token).InTime();
@@ -49,6 +50,30 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var tooLong = await cluster.RunAsync("tags", "add", new string('x', 257), "--node", application.Id.Prefix);
         Assert.Equal(ExitCode.Failed, tooLong.ExitCode);
         Assert.Contains("Use a shorter tag or key", tooLong.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Seeds")]
+    [InlineData("ConnectionString")]
+    [InlineData("ServiceKey")]
+    public async Task Configuration_of_a_silo_leads_to_its_cluster(string key)
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            var clustering = new Dictionary<string, string> { ["ProviderType"] = "Gossip", ["ReportDeaths"] = "true", [key] = key == "ServiceKey" ? "silos" : cluster.Seed };
+            var silo = new { Orleans = new { ClusterId = cluster.Name, ServiceId = "", Clustering = clustering }, ConnectionStrings = new { silos = cluster.Seed } };
+            await File.WriteAllTextAsync(file, JsonSerializer.Serialize(silo), Token);
+
+            var result = await new ToolRun(["members", "--config", file]).EndAsync();
+
+            Assert.Equal((ExitCode.Success, ""), (result.ExitCode, result.Error));
+            Assert.Contains(cluster.First.Id.Prefix, result.Output, StringComparison.Ordinal);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
     }
 
     [Fact]
@@ -161,6 +186,7 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
             Assert.True((await cluster.First.Topics.PublishAsync("deploy.eu", 200, MessagePayload.FromText("tea"), cancellationToken: Token)).Succeeded);
             await agent.ShowsAsync("tea to deploy.eu");
 
+            await Awaiting.UntilAsync(() => File.ReadAllText(file).Contains("Added", StringComparison.Ordinal)); // the watch has begun
             await cluster.First.SetMetadataAsync("deployed", true, Token);
             await Awaiting.UntilAsync(() => File.ReadAllText(file).Contains($"Updated Alive {cluster.First.Id}", StringComparison.Ordinal));
             Assert.Equal(ExitCode.Success, (await agent.InterruptAsync()).ExitCode);

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -57,9 +59,13 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [InlineData(-5, "s behind")]
     public async Task Member_with_a_wrong_clock_is_named(int seconds, string direction)
     {
+        var start = TimeProvider.System.GetTimestamp();
         var wrong = await FindProblemAsync(static _ => { }, new ShiftedTime(TimeSpan.FromSeconds(seconds)));
 
-        Assert.Matches($@"Its clock is [45]\.\d {direction}", wrong); // less by the time of the request
+        var named = Regex.Match(wrong, $@"Its clock is (\d\.\d) {direction}");
+        Assert.True(named.Success, wrong);
+        var uncertainty = TimeProvider.System.GetElapsedTime(start).TotalSeconds + 0.1; // the time of the request, and rounding
+        Assert.InRange(double.Parse(named.Groups[1].Value, CultureInfo.InvariantCulture), Math.Abs(seconds) - uncertainty, Math.Abs(seconds) + 0.1);
         Assert.Contains("Synchronise both with NTP", wrong, StringComparison.Ordinal);
     }
 

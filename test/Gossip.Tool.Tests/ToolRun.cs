@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Text;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -12,8 +15,8 @@ internal sealed record ToolResult(int ExitCode, string Output, string Error);
 internal sealed class ToolRun
 {
     private readonly Interrupts _interrupts = new();
-    private readonly StringWriter _output = new();
-    private readonly StringWriter _error = new();
+    private readonly Printed _output = new();
+    private readonly Printed _error = new();
     private readonly Task<int> _run;
 
     public ToolRun(string[] arguments, string input = "", int? width = null)
@@ -51,11 +54,17 @@ internal sealed class ToolRun
         }
     }
 
-    private static string Text(StringWriter writer)
+    private static string Text(Printed writer) => writer.ToString();
+
+    /// <summary>Text that a test can read while the command writes.</summary>
+    private sealed class Printed() : TextWriter(CultureInfo.InvariantCulture)
     {
-        lock (writer)
-        {
-            return writer.ToString();
-        }
+        private readonly ConcurrentQueue<char> _text = new();
+
+        public override Encoding Encoding => Encoding.Unicode;
+
+        public override void Write(char value) => _text.Enqueue(value);
+
+        public override string ToString() => new(_text.ToArray());
     }
 }

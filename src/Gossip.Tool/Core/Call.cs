@@ -35,12 +35,12 @@ internal sealed class Call(ParseResult parsed, ToolInvocation tool, NodeKeeper o
 
     public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 
-    /// <summary>Joins the cluster, which stays as it is: no member lists a client.</summary>
+    /// <summary>Joins the cluster as a client, which no member lists. If the tool already runs a member, returns that node instead.</summary>
     public Task<GossipNode> JoinAsync() => Nodes.ClientAsync(Token);
 
     /// <summary>
-    /// Joins the cluster to use the table, the store or locks. Their timeout belongs to the node, so a line of a shell with another one gets a node of
-    /// its own.
+    /// Joins the cluster to use the table, the store or locks. Their timeout is an option of the node, so a line of a shell with its own <c>--timeout</c> gets
+    /// a separate node.
     /// </summary>
     public Task<GossipNode> JoinForTableAsync() => (parsed.GetValue(CommonOptions.Timeout) is null ? Nodes : own).ClientAsync(Token);
 

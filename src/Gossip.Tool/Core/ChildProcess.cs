@@ -28,9 +28,9 @@ internal static class ChildProcess
             await process.StandardInput.WriteAsync(input.AsMemory(), cancellationToken);
             process.StandardInput.Close();
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // The command does not read its input.
+            // The command does not read its input. After a cancellation, EndAsync kills it.
         }
 
         await EndAsync(process, cancellationToken);

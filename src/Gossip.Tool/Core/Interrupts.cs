@@ -17,7 +17,7 @@ internal sealed class Interrupts : IDisposable
         PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => signal.Cancel = Terminate()),
     ];
 
-    /// <summary>Begins a command. Dispose the source when it has ended.</summary>
+    /// <summary>Begins a command. When the command has ended, call <c>End</c>, which disposes the source.</summary>
     public CancellationTokenSource Begin(CancellationToken outer = default)
     {
         var source = CancellationTokenSource.CreateLinkedTokenSource(outer);
@@ -64,7 +64,7 @@ internal sealed class Interrupts : IDisposable
             return false;
         }
 
-        _ = source.CancelAsync(); // not under the lock: what waits for the token may begin or end a command
+        _ = source.CancelAsync(); // runs the token's callbacks outside the lock, because they may begin or end a command
         return true;
     }
 }

@@ -3,10 +3,10 @@ namespace Gossip.Tool;
 /// <summary>How members are shown.</summary>
 internal static class Names
 {
-    /// <summary>The members that all nodes see. The view of a client also has the client itself.</summary>
+    /// <summary>Gets the members in a node's view. A client appears in its own view, and is left out.</summary>
     public static IEnumerable<ClusterMember> Members(GossipNode node) => node.View.Members.Where(member => !member.IsLocal || IsMember(node));
 
-    /// <summary>Whether the node of the tool is a member and no client, which has no address.</summary>
+    /// <summary>Whether the node of the tool is a member. A client is recognised by having no address.</summary>
     public static bool IsMember(GossipNode node) => node.View.Local is var self && (self.Address.Port != 0 || self.WebAddress is not null);
 
     /// <summary>The address at which others reach a member.</summary>

@@ -26,7 +26,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     /// <summary>The node that is a member; null if the tool runs none here.</summary>
     public GossipNode? Member { get; private set; }
 
-    /// <summary>Creates a keeper for nodes of one line of the shell that has this one.</summary>
+    /// <summary>Creates a keeper for the nodes of one line of a shell. Call it on the shell's keeper.</summary>
     /// <param name="ownTimeout">The timeout of the line; null for that of the shell.</param>
     public NodeKeeper ForOneVerb(TimeSpan? ownTimeout) => new(settings, parsed, log, ownTimeout ?? timeout) { _isBesideMember = Member is not null };
 
@@ -119,6 +119,6 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         var problems = _diary.Problems.Distinct(StringComparer.Ordinal).ToList();
         return new(ExitCode.Unavailable, problems.Count > 0
             ? $"No member of cluster '{ClusterName}' was reached. {string.Join(' ', problems)}"
-            : $"No member of cluster '{ClusterName}' answers at the usual ports of this machine. Name the address of one with --seed.");
+            : $"No member of cluster '{ClusterName}' answers at the usual ports of this machine. Name the address of one with --seed. For Orleans silos without configuration, add --option ServiceId=default.");
     }
 }

@@ -34,7 +34,8 @@ internal sealed class NodeSettings
             builder.AddJsonFile(File, optional: true).AddJsonFile($"appsettings.{environment}.json", optional: true);
         }
 
-        return builder.AddEnvironmentVariables().AddInMemoryCollection(Overrides(parsed)).Build();
+        var application = builder.AddEnvironmentVariables().Build();
+        return new ConfigurationBuilder().AddConfiguration(application).AddInMemoryCollection(SiloSettings.Read(application)).AddInMemoryCollection(Overrides(parsed)).Build();
     }
 
     /// <summary>Applies the rest of the command line after the configuration was bound.</summary>
@@ -93,7 +94,8 @@ internal sealed class NodeSettings
         options.Web.Address = null;
         options.Tags.Clear();
         options.Metadata.Clear();
-        options.Table = new TableOptions { Votes = false, Founding = TableFounding.Never, VersionFloor = options.Table?.VersionFloor ?? default };
+        var timeout = (options.Table ?? new TableOptions()).OperationTimeout;
+        options.Table = new TableOptions { Votes = false, Founding = TableFounding.Never, VersionFloor = options.Table?.VersionFloor ?? default, OperationTimeout = timeout };
     }
 
     /// <summary>Parses an address into host and port. The port is -1 when the address has none.</summary>

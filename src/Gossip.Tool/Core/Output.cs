@@ -55,7 +55,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
         Table(items, columns);
     }
 
-    /// <summary>Writes a table that belongs to a result which JSON already has.</summary>
+    /// <summary>Writes a table in text mode only. Use it for data that the JSON of an earlier result already contains.</summary>
     public void Text<T>(IReadOnlyCollection<T> items, params IReadOnlyList<Column<T>> columns)
     {
         if (!isJson)
@@ -86,7 +86,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
         }
     }
 
-    /// <summary>Writes something that is no result, such as what to do next. Programs do not get it.</summary>
+    /// <summary>Writes something that is no result, such as what to do next. It goes to standard error, and is left out in JSON mode.</summary>
     public void Hint(string text)
     {
         if (!isJson)

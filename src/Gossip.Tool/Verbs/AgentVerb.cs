@@ -7,7 +7,7 @@ namespace Gossip.Tool;
 /// <summary>Runs a member whose handlers are shell commands.</summary>
 internal sealed class AgentVerb
 {
-    /// <summary>The number of commands of one handler that run at the same time.</summary>
+    /// <summary>The most commands of one handler that may run at the same time.</summary>
     private const int Concurrency = 4;
 
     private readonly Option<string[]> _messages = Handler("--on", "Run a command for each message of a type. Its content is the standard input", "TYPE=COMMAND");
@@ -104,7 +104,7 @@ internal sealed class AgentVerb
         }
     }
 
-    /// <summary>Runs the command of a handler. Its failure is that of the handler, so the sender learns of it.</summary>
+    /// <summary>Runs the command of a handler. If the command fails, the handler throws, so the sender learns of the failure.</summary>
     private static async Task<string> ExecuteAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken)
     {
         var variables = Variables(context.Sender.Id, ("GOSSIP_TYPE", context.Type.ToString(CultureInfo.InvariantCulture)), ("GOSSIP_TOPIC", ForShell(UntrustedText.Clean(context.Topic))));
@@ -115,7 +115,7 @@ internal sealed class AgentVerb
         return exitCode == 0 ? output : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command ended with exit code {exitCode}"));
     }
 
-    /// <summary>Replaces what could add a command on Windows, where the shell inserts variables before it parses a line.</summary>
+    /// <summary>Replaces characters that could inject a command on Windows, where the shell inserts variables before it parses a line.</summary>
     private static string ForShell(string text) =>
         OperatingSystem.IsWindows() ? string.Concat(text.Select(static letter => "&|<>^\"%()!".Contains(letter, StringComparison.Ordinal) ? '_' : letter)) : text;
 

@@ -9,13 +9,13 @@ namespace Gossip.Tool;
 /// <summary>Finds out why a cluster does not form. It contacts only what the configuration names.</summary>
 internal static class DoctorVerb
 {
-    /// <summary>Clocks of synchronised machines differ by less.</summary>
+    /// <summary>The largest accepted difference between two clocks. Synchronised machines stay below it.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>How recent a failed probe must be to count.</summary>
     private static readonly TimeSpan ProbeAge = TimeSpan.FromMinutes(5);
 
-    /// <summary>A few datagrams are lost in any network.</summary>
+    /// <summary>The most timed-out UDP probes that count as normal, because any network loses a few datagrams.</summary>
     private const int UsualLosses = 2;
 
     private enum Verdict
@@ -97,7 +97,7 @@ internal static class DoctorVerb
         }
     }
 
-    /// <summary>Finds a member that answers probes over TCP only. The members, which probe each other, remember the failed ones.</summary>
+    /// <summary>Checks whether a member answers probes over TCP only, from the failed probes that other members remember.</summary>
     public static string? FindDatagramProblem(Explanation? explanation, DateTimeOffset now)
     {
         var recent = explanation?.Evidence.Where(evidence => now - evidence.Time < ProbeAge).Select(static evidence => evidence.Kind).ToList() ?? [];
@@ -155,7 +155,7 @@ internal static class DoctorVerb
         }
     }
 
-    /// <summary>Asks a member for its time. On the way the answer ages, so only a time outside of the question's duration is wrong.</summary>
+    /// <summary>Compares a member's clock with the local one. Any time between sending the request and receiving the reply counts as exact.</summary>
     private static async Task<Finding> CompareClocksAsync(GossipNode node, ClusterMember member, CancellationToken cancellationToken)
     {
         var before = TimeProvider.System.GetUtcNow();

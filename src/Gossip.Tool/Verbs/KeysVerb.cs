@@ -62,7 +62,7 @@ internal static class KeysVerb
         }
     }
 
-    /// <summary>Makes all members write with a key. The tool's own node needs it too, and a new one has only the configured keys.</summary>
+    /// <summary>Makes all members write with a key. The tool's own node needs the key too, but starts with only the configured keys.</summary>
     private static Task<KeyChangeResult> UseAsync(GossipKeys keys, string key, bool force, CancellationToken cancellationToken)
     {
         if (key.Length != IdLength)

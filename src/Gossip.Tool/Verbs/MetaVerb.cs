@@ -56,10 +56,10 @@ internal static class MetaVerb
         };
     }
 
-    /// <summary>Converts text to a number or a Boolean if it is one, so that applications can read it as such.</summary>
+    /// <summary>Converts text to a number or a Boolean if it is one. Texts such as 007 and 1.10 stay text, because a number would lose their zeros.</summary>
     private static MetadataValue Value(string text) =>
-        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number
-        : double.TryParse(text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var fraction) ? fraction
+        long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number.ToString(CultureInfo.InvariantCulture) == text ? number
+        : double.TryParse(text, CultureInfo.InvariantCulture, out var fraction) && fraction.ToString("0.0################", CultureInfo.InvariantCulture) == text ? fraction
         : bool.TryParse(text, out var flag) ? flag
         : text;
 }

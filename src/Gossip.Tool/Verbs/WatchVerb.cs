@@ -32,7 +32,7 @@ internal static class WatchVerb
         }
     }
 
-    /// <summary>Compares the tags and the metadata of a member. A tag has the name of its change as value.</summary>
+    /// <summary>Compares the tags and the metadata of a member. The value of a tag is "tag" where the member has it, and otherwise null.</summary>
     private static IEnumerable<Difference> Differences(ClusterMember? before, ClusterMember? after)
     {
         foreach (var tag in (after?.Tags ?? []).SymmetricExcept(before?.Tags ?? []).Order(StringComparer.Ordinal))

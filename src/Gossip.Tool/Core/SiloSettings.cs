@@ -1,0 +1,38 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Gossip.Tool;
+
+/// <summary>Translates the configuration of an Orleans silo to that of a node, so that the tool also finds the cluster in the folder of a silo.</summary>
+internal static class SiloSettings
+{
+    /// <summary>The keys of <c>Orleans:Clustering</c> that are no options of a node.</summary>
+    private static readonly string[] SiloOnly =
+        ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths", "ReportDeathsAfter", "StopWithoutMajorityAfter"];
+
+    /// <summary>Gets the settings with their keys in the section <c>Gossip</c>. There are none for a silo with another clustering provider.</summary>
+    public static IEnumerable<KeyValuePair<string, string?>> Read(IConfiguration application)
+    {
+        var node = application.GetSection(GossipOptions.SectionName);
+        var clustering = application.GetSection("Orleans:Clustering");
+        if (!application.GetSection("Orleans").Exists() || clustering["ProviderType"] is not (null or "Gossip"))
+        {
+            return [];
+        }
+
+        var settings = clustering.AsEnumerable(makePathsRelative: true)
+            .Where(static setting => !SiloOnly.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
+        Add(nameof(GossipOptions.ClusterName), application["Orleans:ClusterId"]);
+        Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? "default"); // the default of Orleans
+        Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
+        Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
+        return settings.Where(static setting => setting.Value is not null).Select(setting => KeyValuePair.Create($"{node.Path}:{setting.Key}", setting.Value));
+
+        void Add(string option, string? value)
+        {
+            if (!string.IsNullOrWhiteSpace(value) && !node.GetSection(option).Exists())
+            {
+                settings.TryAdd(option, value);
+            }
+        }
+    }
+}
