@@ -99,7 +99,8 @@ internal sealed partial class AgreementEngine
         || _peers.GetValueOrDefault(acceptor.Node)?.Notice?.Store == acceptor.Store);
 
     /// <summary>
-    /// Synchronizes proposer and client, which each learn of later epochs. An exception is a proposer that returned to open an epoch again.
+    /// Synchronizes proposer and client, which each learn of later epochs. A proposer that went back to a sealed epoch, to open the next one again, is not
+    /// moved forward.
     /// </summary>
     private void Synchronize(long now)
     {
@@ -184,7 +185,7 @@ internal sealed partial class AgreementEngine
             _proposer.CancelReconfiguration();
             if (LacksCoordinator(now))
             {
-                RequestCoordinator(now, configuration);
+                RequestCoordinator(now, configuration, silent: _proposer.Leader.Id);
             }
             else
             {
@@ -217,7 +218,8 @@ internal sealed partial class AgreementEngine
 
     /// <summary>
     /// Requests a round at once when the coordinator cannot be reached and the state needs one. Gossip reports a death seconds later. Only the first
-    /// present voter does it, and not again before it learned of a coordinator, because the request can go to the unreachable node first.
+    /// present voter requests the round. It does not request another until it learns of a coordinator, because the request itself can go to the
+    /// unreachable node first.
     /// </summary>
     private void ReplaceCoordinator(long now, NodeId node)
     {
@@ -230,11 +232,15 @@ internal sealed partial class AgreementEngine
         }
     }
 
-    /// <summary>Requests a round, which needs a coordinator. The first voter whose node is present does it, and others when it does not.</summary>
-    private void RequestCoordinator(long now, Configuration configuration)
+    /// <summary>
+    /// Requests a round, which needs a coordinator. The first voter whose node is present does it, and others when it does not. No voter waits for the
+    /// <paramref name="silent"/> coordinator to do it.
+    /// </summary>
+    private void RequestCoordinator(long now, Configuration configuration, NodeId silent = default)
     {
         _dueSince = Math.Min(_dueSince, now);
-        var rank = _voterSelection.IsLeaving ? 0 : configuration.Acceptors.TakeWhile(voter => voter != _setup.Acceptor).Count(voter => _peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
+        var rank = _voterSelection.IsLeaving ? 0 : configuration.Acceptors.TakeWhile(voter => voter != _setup.Acceptor)
+            .Count(voter => voter.Node != silent && _peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
         if (now - _dueSince >= rank * _setup.VoterTiming.Period.Ticks * 2)
         {
             _client.Change(now, InternalTicket, default, now + _setup.VoterTiming.Period.Ticks);
@@ -291,8 +297,8 @@ internal sealed partial class AgreementEngine
     }
 
     /// <summary>
-    /// Follows a first register whose store was lost before it opened. The register exists, so no other one may be created beside it. If it is lost,
-    /// it gets a successor.
+    /// Follows a first register when the store of one of its voters was lost before its first epoch opened. The register exists, so no other one may be
+    /// created beside it. If it is lost, it gets a successor.
     /// </summary>
     private void FollowLostRegister(long now, AcceptorId lost)
     {
@@ -315,7 +321,7 @@ internal sealed partial class AgreementEngine
         _recovery?.List.IndexOf(bootstrapVoter) >= 0 ? _setup.Self.Id : ActiveBootstrap.NodeOf(bootstrapVoter);
 
     /// <summary>
-    /// Whether a node may answer as an acceptor: for its own store, or for a place in the bootstrap list whose requests go to this node.
+    /// Whether a node may answer as an acceptor: for its own store, or for a place in the bootstrap list that is assigned to that node.
     /// </summary>
     private bool IsFrom(NodeId node, AcceptorId acceptor) => !node.IsNone && (acceptor.Node == node || NodeOf(acceptor) == node);
 

@@ -6,8 +6,9 @@ namespace Gossip.Coordination;
 internal abstract record CoordinationChange
 {
     /// <summary>
-    /// The version at which a new register begins. A register that is paused after a succession also rises to it. Nodes take it from their clocks. So
-    /// tokens and versions continue to rise when all nodes restart without data on disk, and when a new register replaces one that no node remembers.
+    /// The version at which a new register begins. A register that is paused after a succession also rises to it. Nodes compute this floor from their
+    /// clocks. So tokens and versions continue to rise when all nodes restart without data on disk, and when a new register replaces one that no node
+    /// remembers.
     /// </summary>
     public long Floor { get; init; }
 

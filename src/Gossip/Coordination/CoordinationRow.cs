@@ -9,9 +9,9 @@ namespace Gossip.Coordination;
 /// versions see every row, and read this one as a dead silo.
 /// </summary>
 /// <remarks>
-/// Nodes of version 0.1.0 must keep these names without understanding them. They drop a new field of the table's value, cannot replay a new kind of
-/// change, and would fail on a row that is no silo. Results in sessions are forgotten after four minutes, and gossip is not linearizable: two nodes
-/// could create two registers.
+/// Nodes of version 0.1.0 must keep the identity and the voters without understanding them, so the row looks like a silo. These nodes drop a new field of
+/// the table's value, cannot replay a new kind of change, and would fail on any other row. Sessions cannot hold the data, because their results are
+/// forgotten after four minutes. Gossip cannot either, because it is not linearizable: two nodes could create two registers.
 /// </remarks>
 internal static class CoordinationRow
 {

@@ -6,8 +6,8 @@ namespace Gossip.Coordination;
 internal sealed partial record CoordinationState : IRegisterState
 {
     /// <summary>
-    /// The distance from the highest known version of a lost register to the first version of its successor. Only operations
-    /// of the last few seconds can be unknown, and they are always fewer than this.
+    /// The distance from the highest known version of a lost register to the first version of its successor. Only the operations of the last few seconds
+    /// can be unknown, and their number is always below this distance.
     /// </summary>
     public const long SuccessorJump = 1L << 32;
 

@@ -7,7 +7,7 @@ internal static class CoordinationText
 {
     /// <summary>
     /// Reads the reader's current field as text. Returns false when the text is too long or not valid UTF-8. The decoder replaces invalid bytes, so
-    /// the name would be another one when it is written again.
+    /// encoding such a name again would give different bytes.
     /// </summary>
     public static bool TryRead(ref WireReader reader, out string text)
     {

@@ -242,7 +242,7 @@ internal static class OperationFormat
                     reader.Read(ref endsPause);
                     break;
                 case TimedField:
-                    break; // only Glance needs it; the edits contain the same information
+                    break; // only ReadHeader needs it; the edits contain the same information
                 case StateField:
                     good = CoordinationFormat.TryReadState(reader.Bytes, out state);
                     break;
@@ -251,7 +251,8 @@ internal static class OperationFormat
             }
         }
 
-        // Versions start at the floor and then rise, and leases are numbered by versions. So a floor leaves room below the limit of the others.
+        // Versions start at the floor and then rise, and leases are numbered by versions. So the floor has a lower limit than lease numbers, which leaves
+        // them room to rise.
         if (!good || reader.Malformed || (lease | request | time) > long.MaxValue / 2 || floor > long.MaxValue / 4)
         {
             return false;

@@ -13,8 +13,8 @@ public static class GossipLeaderServiceCollectionExtensions
 {
     /// <summary>
     /// Runs a background service on exactly one node of the cluster. Another node starts it within 2 seconds of a clean stop, and within 12 seconds of a
-    /// crash. It takes up to 15 seconds if the whole machine fails and also ran the coordinator of the locks. Register the service on all nodes that
-    /// may run it, beside <see cref="GossipServiceCollectionExtensions.AddGossip"/> or Orleans' <c>UseGossipClustering</c>.
+    /// crash. Register the service on all nodes that may run it, beside <see cref="GossipServiceCollectionExtensions.AddGossip"/> or Orleans'
+    /// <c>UseGossipClustering</c>.
     /// </summary>
     /// <typeparam name="TService">
     /// The service, usually a <see cref="BackgroundService"/>. Its constructor can take a <see cref="GossipLock"/>, which has the fencing token. Its

@@ -189,8 +189,8 @@ public sealed class GossipStoreTests
     {
         var state = CoordinationState.Empty.Apply(new WriteStore([], [new SetEntry("a", PayloadKind.Text, default)]) { Floor = 5 }, out _);
         var reader = new StoreReader("", position: 7);
-        Assert.Empty(reader.Read(CoordinationState.Empty));
-        Assert.True(reader.Read(state).Single().HasGap);
+        Assert.True(reader.Read(CoordinationState.Empty).Single() is { HasGap: true, Change: { Key: "", Entry: null } });
+        Assert.True(reader.Read(state).Single() is { HasGap: false, Change.Key: "a" });
         Assert.True(new StoreReader("", position: 7).Read(state).Single().HasGap);
     }
 

@@ -26,12 +26,21 @@ public sealed class TakeoverTests
         Assert.InRange(time, TimeSpan.FromSeconds(6), LeaseTime + TimeSpan.FromSeconds(2));
     }
 
-    /// <summary>The connections of a killed process close. Those of a machine that failed do not, so gossip must notice that first.</summary>
+    /// <summary>The connections of a killed process close. Those of a machine that failed do not, so the voters must miss its rounds first.</summary>
     [Theory]
     [InlineData(4, true, 1.5)]
     [InlineData(5, true, 1.5)]
     [InlineData(6, true, 1.5)]
-    [InlineData(4, false, 5)]
+    [InlineData(1, false, 2)]
+    [InlineData(2, false, 2)]
+    [InlineData(3, false, 2)]
+    [InlineData(4, false, 2)]
+    [InlineData(5, false, 2)]
+    [InlineData(6, false, 2)]
+    [InlineData(7, false, 2)]
+    [InlineData(8, false, 2)]
+    [InlineData(9, false, 2)]
+    [InlineData(10, false, 2)]
     public void Crashed_coordinator_frees_its_lock_soon_after_the_lease_time(int seed, bool closes, double extraSeconds)
     {
         var world = Create((ulong)seed);
@@ -39,7 +48,7 @@ public sealed class TakeoverTests
         var next = Outsider(world, 0);
         Take(world, holder);
         Request(next);
-        world.Run(TimeSpan.FromSeconds(1));
+        world.Run(TimeSpan.FromSeconds(1 + (0.37 * seed))); // at different times between two rounds
 
         var time = TimeUntilGranted(world, next, () =>
         {
@@ -68,7 +77,7 @@ public sealed class TakeoverTests
 
         var time = TimeUntilGranted(world, next, holder.Kill);
 
-        Assert.InRange(time, TimeSpan.FromSeconds(8), LeaseTime + TimeSpan.FromSeconds(5));
+        Assert.InRange(time, TimeSpan.FromSeconds(8), LeaseTime + TimeSpan.FromSeconds(2));
         Assert.DoesNotContain(next.Engine.Configuration!.Acceptors, seat => seat.Node == holder.Id);
     }
 

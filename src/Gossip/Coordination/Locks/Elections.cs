@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip.Coordination;
 
-/// <summary>The elections in which this node stands. A leader is the holder of a lock.</summary>
+/// <summary>The elections in which this node is a candidate. A leader is the holder of a lock.</summary>
 internal sealed class Elections(ICoordinationNode node, LockUsage usage)
 {
     /// <summary>The terms of this node as a leader, by the name of the election.</summary>

@@ -35,7 +35,7 @@ public sealed class GossipLock : IAsyncDisposable
 
     /// <summary>Asks a majority of the voters whether the lock is still held. Call it before a step that must not happen twice.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A task that completes when the lock was held during the call.</returns>
+    /// <returns>A task that completes when a majority has confirmed that the lock was held during the call.</returns>
     /// <exception cref="LockLostException">The lock is lost or released.</exception>
     /// <exception cref="CoordinationUnavailableException">No majority answered in time. The lock is still held.</exception>
     public Task ConfirmAsync(CancellationToken cancellationToken = default) => _held.ConfirmAsync(cancellationToken).AsTask();

@@ -71,12 +71,13 @@ public sealed class GossipLocks
 
     /// <summary>Runs work on exactly one node. Call it on all nodes: one leads and runs the work, and the others wait to take over.</summary>
     /// <remarks>
-    /// When the node loses the leadership, the token of the work is cancelled. The node then waits again until it leads. Before the start of the
-    /// node, the method waits for it.
+    /// When the node loses the leadership, the token of the work is cancelled. The node then waits again until it leads. If the node has not started yet,
+    /// the method waits until it has.
     /// </remarks>
     /// <param name="name">The name of the election. An election is a lock, so it shares its names with locks.</param>
     /// <param name="work">
-    /// The work. Its lock has the fencing token. The work must end soon after its token is cancelled, because another node begins then.
+    /// The work. It receives the lock, which has the fencing token, and a cancellation token. The work must end soon after cancellation, because another
+    /// node begins then.
     /// </param>
     /// <param name="options">Which nodes may lead. Default: all that call this method.</param>
     /// <param name="cancellationToken">Ends the work and the leadership.</param>
@@ -130,8 +131,7 @@ public sealed class GossipLocks
     }
 
     /// <summary>
-    /// Returns the current holder of a lock, or the current leader, and then every change. Before the start of the node, the enumeration waits for
-    /// it.
+    /// Returns the current holder of a lock, or the current leader, and then every change. If the node has not started yet, the enumeration waits until it has.
     /// </summary>
     /// <param name="name">The name of the lock or the election.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// The time that has passed for a lease: between two readings of the clocks, the one that shows more elapsed time counts. Immutable.
+/// The time that has passed for a lease, by the monotonic clock and the wall clock. Between two readings, the clock that advanced more counts. Immutable.
 /// </summary>
 /// <remarks>
 /// The monotonic clock stops while a machine sleeps, and the wall clock can be set back. Sleep is missed only if both happen between the same two

@@ -8,8 +8,8 @@ namespace Gossip.Coordination;
 /// succession. Pure.
 /// </summary>
 /// <remarks>
-/// A lease has its full duration from the arrival of its last renewal, and again from the start of each new coordinator. Both are later than the
-/// moment from which the holder measures, because a majority accepted a confirmed renewal before it promised the ballot of the new coordinator.
+/// The coordinator measures a lease from the arrival of its last renewal, and a new coordinator starts that measurement again. The holder measures from an
+/// earlier moment: when it sent its last confirmed renewal. A majority accepted that renewal before it promised the ballot of the new coordinator.
 /// </remarks>
 internal sealed class LeaseTimers : IRegisterMaintenance
 {
@@ -21,7 +21,10 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     /// </summary>
     public static readonly TimeSpan LongestGap = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>The number of grants that a new coordinator repeats. The next renewals list all others.</summary>
+    /// <summary>
+    /// The largest number of grant notifications that a new coordinator sends again. Nodes learn of the other grants from the answers to their next
+    /// renewals.
+    /// </summary>
     private const int MaxRepeated = 1000;
 
     /// <summary>
@@ -31,6 +34,12 @@ internal sealed class LeaseTimers : IRegisterMaintenance
 
     /// <summary>The time without a round after which voters check that there is a coordinator.</summary>
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Replaces <see cref="RoundTimeout"/> while a node waits for a lock. The shorter timeout costs one round a second. A new coordinator measures all
+    /// leases again, so each second without a coordinator delays the takeover of a lock. Gossip needs several seconds to notice a machine that has failed.
+    /// </summary>
+    private static readonly TimeSpan ContendedRoundTimeout = TimeSpan.FromMilliseconds(750);
 
     /// <summary>
     /// The shortest time between two messages about changes to a watching node. Without it, a busy store would send one for each round.
@@ -111,7 +120,7 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     {
         var (held, reported) = ((CoordinationState)state, _notifiedVersion);
         _notifiedVersion = held.Version;
-        _isIdle = CoordinatorTimeout(held) is null;
+        _isIdle = IsIdle(held);
         if (reported is null)
         {
             // This coordinator does not know which notifications the previous one sent, so it notifies all nodes with a lease, and repeats grants.
@@ -130,8 +139,13 @@ internal sealed class LeaseTimers : IRegisterMaintenance
         NotifyWatchers(now);
     }
 
-    public TimeSpan? CoordinatorTimeout(IRegisterState state) =>
-        (CoordinationState)state is { Locks.Leases.IsEmpty: true, Store.Expiring.IsEmpty: true, Pause.Ticks: 0 } ? null : RoundTimeout;
+    public TimeSpan? CoordinatorTimeout(IRegisterState state)
+    {
+        var held = (CoordinationState)state;
+        return IsIdle(held) ? null : held.Locks.HasWaiting ? ContendedRoundTimeout : RoundTimeout;
+    }
+
+    private static bool IsIdle(CoordinationState state) => state is { Locks.Leases.IsEmpty: true, Store.Expiring.IsEmpty: true, Pause.Ticks: 0 };
 
     private void NotifyHolders(CoordinationState state, IEnumerable<LockGrant> grants) => _events.AddRange(grants.Select(grant =>
         (state.Locks.Leases[grant.Lease].Owner, new CoordinationEvent(grant.Lease, grant.Request, grant.Token, state.Version))));

@@ -11,7 +11,7 @@ internal sealed partial class LockAgent
     /// <summary>The interval at which the clocks are read while the node has a lease.</summary>
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The pause after a refused lease. Each refusal is stored by the voters, so they must not follow each other closely.</summary>
+    /// <summary>The pause after a refused lease. Each refusal is stored by the voters, so attempts must not follow each other closely.</summary>
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(1);
 
     private readonly List<long> _confirmations = [];
@@ -128,7 +128,7 @@ internal sealed partial class LockAgent
         });
     }
 
-    /// <summary>Handles a refused lease, without which no request can be granted.</summary>
+    /// <summary>Handles a refused lease. All requests fail, because none can be granted without a lease.</summary>
     private void OnRefused(in Moment now, CoordinationResult result)
     {
         _refusedUntil = now.Ticks + RefusalPause.Ticks;

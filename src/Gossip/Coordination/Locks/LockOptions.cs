@@ -7,14 +7,14 @@ public sealed record LockOptions
     public const int MaxPermits = Coordination.CoordinationLimits.MaxPermits;
 
     /// <summary>
-    /// The number of holders at the same time, as of a semaphore. All nodes must use the same number for one lock. 1 to <see cref="MaxPermits"/>.
+    /// The largest number of holders at the same time, as in a semaphore. All nodes must use the same number for one lock. 1 to <see cref="MaxPermits"/>.
     /// Default: 1.
     /// </summary>
     public int Permits { get; init; } = 1;
 
     /// <summary>
-    /// Whether other shared requests may hold the lock at the same time, as readers of a reader-writer lock do. Requests without it are like writers,
-    /// and hold the lock alone. Default: false.
+    /// Whether other shared requests may hold the lock at the same time, as readers of a reader-writer lock do. Requests that are not shared are like
+    /// writers: they never hold the lock together with shared ones, and <c>Permits</c> limits their number. Default: false.
     /// </summary>
     public bool Shared { get; init; }
 

@@ -26,6 +26,9 @@ internal sealed record LockTable
     /// <summary>Whether no lock is granted, because leases of a lost register may still be valid.</summary>
     public bool IsPaused { get; init; }
 
+    /// <summary>Whether a request waits for any lock.</summary>
+    public bool HasWaiting => Leases.Values.Sum(static lease => lease.Requests.Count) > Grants.Count;
+
     /// <summary>Whether there is a lock with this token, or a lease with this number.</summary>
     public bool IsInUse(long number) => Leases.ContainsKey(number) || Grants.Contains(new LockGrant(number));
 
@@ -86,7 +89,7 @@ internal sealed record LockTable
     /// <param name="request">The number of the request.</param>
     /// <param name="next">The node that gets the lock before all others in line; none to keep the order.</param>
     /// <param name="version">The version of the state; each grant raises it.</param>
-    /// <param name="ended">Gets the token of the lock, if the request held it.</param>
+    /// <param name="ended">Receives the token of the lock, if the request held it.</param>
     public LockTable Remove(long lease, long request, NodeId next, ref long version, ICollection<long> ended)
     {
         if (!Leases.TryGetValue(lease, out var owner) || !owner.Requests.TryGetValue(request, out var claim))

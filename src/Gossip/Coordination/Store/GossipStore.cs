@@ -61,7 +61,7 @@ public sealed class GossipStore
     /// <summary>Writes an entry, whether it exists or not.</summary>
     /// <param name="key">The key, of at most <see cref="MaxKeySize"/> bytes. Upper and lower case differ.</param>
     /// <param name="value">The value, of at most <see cref="MaxValueSize"/> bytes.</param>
-    /// <param name="options">Conditions, such as a version, and the lifetime of the entry. Default: none, and it stays.</param>
+    /// <param name="options">Conditions, such as a version, and the lifetime of the entry. Default: no conditions, and the entry never expires.</param>
     /// <param name="cancellationToken">Cancels the wait. The write may still happen.</param>
     /// <returns>The new entry, or null when a condition did not hold and nothing was written.</returns>
     /// <exception cref="CoordinationLimitException">The key or the value is too large, or the store is full.</exception>
@@ -137,10 +137,11 @@ public sealed class GossipStore
         return await WriteAsync(transaction, cancellationToken).ConfigureAwait(false) is not null;
     }
 
-    /// <summary>Returns the current entries, and then every change. Before the start of the node, the enumeration waits for it.</summary>
+    /// <summary>Returns the current entries, and then every change. If the node has not started yet, the enumeration waits until it has.</summary>
     /// <remarks>
-    /// The store remembers its latest 1024 changes. A reader that is further behind gets only the current state of each changed entry, and the first of
-    /// them has <see cref="StoreChange.HasGap"/>. The watch goes on while the voters have no majority, and ends with the node.
+    /// The store remembers at most its latest 1024 changes, and fewer when they are large or the store is nearly full. A reader that is further behind
+    /// gets only the current state of each changed entry, and the first of them has <see cref="StoreChange.HasGap"/>. The watch goes on while the voters
+    /// have no majority, and ends with the node.
     /// </remarks>
     /// <param name="prefix">The beginning of the keys, such as <c>config/</c>. Default: empty, for all entries.</param>
     /// <param name="after">

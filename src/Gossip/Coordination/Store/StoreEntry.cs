@@ -16,10 +16,13 @@ public sealed class StoreEntry
     /// <summary>Gets the value with its encoding.</summary>
     public MessagePayload Value { get; }
 
-    /// <summary>Gets the version of the store that wrote the entry. Pass it to <see cref="SetOptions.IfVersion"/> to write only if no other node did.</summary>
+    /// <summary>
+    /// Gets the version of the store at which the entry was written. Pass it to <see cref="SetOptions.IfVersion"/> to write only if the entry has not
+    /// changed since.
+    /// </summary>
     public long Version { get; }
 
-    /// <summary>Reads the value as text, also of a number that <see cref="GossipStore.IncrementAsync"/> wrote.</summary>
+    /// <summary>Reads the value as text. This also works for a number that <see cref="GossipStore.IncrementAsync"/> wrote.</summary>
     /// <returns>The text.</returns>
     /// <exception cref="PayloadException">The value is not text.</exception>
     public string ReadText() => Value.ReadText();

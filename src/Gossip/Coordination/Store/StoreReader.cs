@@ -28,6 +28,11 @@ internal sealed class StoreReader(string prefix, long position)
             previous = change;
         }
 
+        if (_hasGap && _last is null)
+        {
+            previous ??= new StoredChange(state.Version, Key: "", Entry: null); // without it, the watcher would keep entries that were removed
+        }
+
         (_position, _last) = (state.Version, state);
         if (previous is not null)
         {

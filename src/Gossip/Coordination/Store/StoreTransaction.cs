@@ -31,7 +31,7 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     public StoreTransaction IfExists(string key) => If(StoreConditionKind.Exists, key);
 
-    /// <summary>Commits only if an entry still has a version.</summary>
+    /// <summary>Commits only if an entry still has the given version.</summary>
     /// <param name="key">The key.</param>
     /// <param name="version">The <see cref="StoreEntry.Version"/>.</param>
     /// <returns>This transaction.</returns>
@@ -111,7 +111,7 @@ public sealed class StoreTransaction
 
     private StoreTransaction Change(StoreEdit edit, int size = 0)
     {
-        Size += size + CoordinationLimits.Overhead;
+        Size += System.Text.Encoding.UTF8.GetByteCount(edit.Key) + size + CoordinationLimits.Overhead;
         return _edits.TryAdd(edit.Key, edit) ? this : throw new ArgumentException($"The transaction changes '{edit.Key}' twice. Change each key once.", nameof(edit));
     }
 }
