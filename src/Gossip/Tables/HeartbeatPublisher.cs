@@ -19,8 +19,8 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
     private long _count;
 
     /// <summary>
-    /// The number of heartbeats so far. Take it before a read of the table. If the result then lacks the row of a heartbeat up to this number, the row
-    /// does not exist.
+    /// The number of heartbeats so far. Take this mark before a read of the table. If a heartbeat is not newer than the mark and the read lacks its row,
+    /// that row does not exist.
     /// </summary>
     public long Mark => Volatile.Read(ref _count);
 
@@ -42,7 +42,8 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
                     "The number of rows for which this node publishes heartbeats", MaxRows + 1, MaxRows, "Send each heartbeat from the node that its row stands for.");
             }
 
-            // A failed attempt may have published its time. So the next attempt does not lower the time, and the fact is removed in the end.
+            // A failed attempt may have published its time. So the time is recorded first: the next attempt then cannot lower it, and RetractAsync still
+            // removes the fact.
             var latest = reported?.Time > time ? reported.Time : time;
             var mark = Interlocked.Increment(ref _count);
             _published[key] = new Published(latest, mark, IsCertain: false);

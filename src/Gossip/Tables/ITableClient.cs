@@ -10,8 +10,8 @@ namespace Gossip;
 /// false when another write came first: read again and decide anew. Any other outcome is an exception.
 /// </para>
 /// <para>
-/// A key has at most 512 bytes of UTF-8 and a row at most 65 536 bytes. The table has at most 3 MiB, with 16 bytes for each row: about ten
-/// thousand rows of 250 bytes.
+/// A key has at most 512 bytes of UTF-8 and a row at most 65 536 bytes. The table has at most 3 MiB, counting keys, values and 16 extra bytes for each
+/// row: about ten thousand rows of 250 bytes.
 /// </para>
 /// <para>
 /// Calls that need a majority throw <see cref="TableUnavailableException"/> when none answers within
@@ -76,8 +76,8 @@ public interface ITableClient
     /// <param name="key">The key: 1 to 512 bytes of UTF-8.</param>
     /// <param name="value">The bytes of the row, at most 65 536. They are copied before the call returns.</param>
     /// <param name="seen">
-    /// The last answer for this row: <see cref="TableSwap.Table"/>, or the result of a read. <see cref="TableSnapshot.Empty"/> needs none: if
-    /// the table has rows, the swap fails and its answer contains them.
+    /// The last answer for this row: <see cref="TableSwap.Table"/>, or the result of a read. Without either, pass <see cref="TableSnapshot.Empty"/>. If
+    /// the table was ever written, that swap fails, and its answer contains the current version and this row, if it exists.
     /// </param>
     /// <param name="isTerminal">Whether the row is terminal from now on; see <see cref="TableRow.IsTerminal"/>. Default: false.</param>
     /// <param name="cancellationToken">Cancels the wait. The row may still be written.</param>
@@ -107,8 +107,8 @@ public interface ITableClient
     /// <returns>A task that completes when the heartbeat has begun to spread.</returns>
     /// <exception cref="ArgumentException">The key is empty, or not valid Unicode text.</exception>
     /// <exception cref="TableLimitException">
-    /// The key is too long, or this node publishes heartbeats of more than 256 rows. Rows that a read of this node found removed do not
-    /// count.
+    /// The key is too long, or this node publishes heartbeats of more than 256 rows. A removed row stops counting once a read on this node shows that it
+    /// is removed.
     /// </exception>
     /// <exception cref="MetadataLimitException">The node's tags and metadata leave no room for the heartbeat.</exception>
     /// <exception cref="NotSupportedException">The node is a client (<see cref="GossipOptions.Client"/>), and clients publish nothing by gossip.</exception>

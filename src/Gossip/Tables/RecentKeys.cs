@@ -1,7 +1,7 @@
 namespace Gossip.Tables;
 
 /// <summary>
-/// The keys of the rows that the latest commits touched. A reader with an older table of the same register then compares only these rows.
+/// A trail: the keys of the rows that the latest commits touched. A reader with an older table of the same register then compares only these rows.
 /// Comparing 10 000 rows takes 2 ms. Immutable.
 /// </summary>
 /// <remarks>The trail is not part of the agreed value: a decoded table begins a new one.</remarks>

@@ -73,7 +73,7 @@ internal sealed class SnapshotCache
         lock (_gate)
         {
             _gossip.Observe(view);
-            _gossip.Prune(_snapshot); // reads prune as well, but a node that only watches has none
+            _gossip.Prune(_snapshot); // reads prune as well, but a node that only watches never reads
             return _gossip.Version;
         }
     }

@@ -51,7 +51,7 @@ internal sealed partial class TableClient
             var table = (TableState)value.State;
             var rows = new RemoveRows([.. table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp))]);
             var result = await ChangeAsync(rows, Remaining(start), cancellationToken).ConfigureAwait(false);
-            if (result.Version.Stamp <= table.Version.Stamp + 1)
+            if (result.Version.Stamp <= table.Version.Stamp + (result.Outcome == TableOutcome.Done ? 1 : 0))
             {
                 return result; // no other change came in between, so no row is left
             }

@@ -13,7 +13,8 @@ internal sealed partial class TableClient
             ? new UpdateRow(seen.Version, key, row.Stamp, value, isTerminal)
             : new InsertRow(seen.Version, key, value, isTerminal, Floor);
 
-        // Not the latest row that this node knows: its writer may be another one, and this caller would overwrite a value that it never saw.
+        // A success returns the caller's own row, not the latest row that this node knows. Another caller may have written that one, and the next swap
+        // would overwrite a value that this caller never saw.
         return await WriteAsync(change, seen.Version, key, value.Length, cancellationToken).ConfigureAwait(false) is { } version
             ? new TableSwap(succeeded: true, _snapshots.Of(version, key, new StoredRow(value, version.Stamp, isTerminal), _facts.View))
             : new TableSwap(succeeded: false, (await FindLaterAsync(seen.Version, cancellationToken).ConfigureAwait(false)).Only(key));

@@ -6,6 +6,9 @@ internal static class TableFacts
     /// <summary>The highest version number that the node knows to be committed, as an unsigned integer. The coordinator publishes it.</summary>
     public const string Version = "table.version";
 
-    /// <summary>Followed by a <see cref="HeartbeatName"/>: the latest heartbeat of the row that a user gave the node, as a time in UTC.</summary>
+    /// <summary>
+    /// The prefix of a heartbeat fact, followed by a <see cref="HeartbeatName"/>. The value is the latest heartbeat that a user gave the node for that
+    /// row, in UTC.
+    /// </summary>
     public const string HeartbeatPrefix = "table.heartbeat.";
 }

@@ -1,10 +1,13 @@
 namespace Gossip.Tables;
 
-/// <summary>What this node has received about the table by gossip: the last heartbeats of rows, and the highest version. Pure; its owner locks.</summary>
+/// <summary>
+/// What this node has received about the table by gossip: the last heartbeats of rows, and the highest version. Pure; its owner must synchronize the
+/// calls.
+/// </summary>
 /// <remarks>Times and versions only rise here. So neither an old view nor the death of the member that published them takes them back.</remarks>
 internal sealed class TableGossip
 {
-    /// <summary>The most heartbeats without a row that are kept. Beyond that, those that no member publishes are removed.</summary>
+    /// <summary>The number of heartbeats without a row that may accumulate before pruning. Pruning removes those that no member publishes.</summary>
     private const int Slack = 1024;
 
     private readonly Dictionary<string, long> _times = new(StringComparer.Ordinal);
@@ -85,7 +88,7 @@ internal sealed class TableGossip
             ReadFacts(member.SystemFacts);
         }
 
-        _pruneAbove = Slack + _times.Count; // the next check waits until as many have been added, however many members publish
+        _pruneAbove = Slack + _times.Count; // at least Slack more heartbeats fit before the next pruning, however many members publish
     }
 
     private void ReadFacts(MetadataMap facts)

@@ -58,7 +58,8 @@ public sealed class TableOptions
     /// </summary>
     /// <remarks>
     /// The default is enough for two changes of the coordinator in a row, each after a host that stopped without notice. It is also short
-    /// enough for callers with their own retries, such as Orleans. The limit exists because results are remembered for twice as long.
+    /// enough for callers with their own retries, such as Orleans. The limit of 2 minutes exists because the voters remember the results of changes for 4
+    /// minutes.
     /// </remarks>
     public TimeSpan OperationTimeout { get; set; } = TimeSpan.FromSeconds(DefaultOperationSeconds);
 
@@ -69,8 +70,8 @@ public sealed class TableOptions
     public TableVersionFloor VersionFloor { get; set; }
 
     /// <summary>
-    /// Gets the way in which this node takes part in making the first table. A node without seeds that only its own machine can reach makes
-    /// it alone, because it has no other node to agree with.
+    /// Gets the way in which this node takes part in making the first table. A node that listens only on loopback and has no seeds makes the table alone,
+    /// because it has no other node to agree with.
     /// </summary>
     internal TableFounding FoundingOf(bool isLoopback, bool hasSeeds) =>
         !Votes ? TableFounding.Never
@@ -101,7 +102,7 @@ public enum TableFounding
     /// <remarks>
     /// Without a <see cref="TableOptions.DataDirectory"/>, the node does not know after a restart that it made a table earlier. So it first
     /// looks for its <see cref="GossipOptions.Seeds"/> and joins the table that one of them knows. It makes a table when they were silent
-    /// for five seconds. Otherwise it makes the table at once.
+    /// for five seconds. With a data directory, or without seeds, it makes the table at once.
     /// </remarks>
     [SuppressMessage("Naming", "CA1720:Identifier contains type name", Justification = "It means a single node, not the floating-point type.")]
     Single = 2,

@@ -42,7 +42,7 @@ public sealed record TableStatus
     public required string Diagnosis { get; init; }
 
     /// <summary>
-    /// The same about locks and store, whose voters are separate from those of the table. Null while this node takes no part in them; see
+    /// The status of locks and store, whose voters are separate from those of the table. Null while this node takes no part in them; see
     /// <see cref="GossipNode.GetCoordinationStatusAsync"/>.
     /// </summary>
     public TableStatus? Coordination { get; init; }

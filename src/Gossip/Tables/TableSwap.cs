@@ -9,8 +9,8 @@ public sealed class TableSwap
     public bool Succeeded { get; }
 
     /// <summary>
-    /// The row with the version of the table, for the next swap. After a success, they are those that this write created. Otherwise they are
-    /// later than those that the caller named, and the row is missing if the table does not have it.
+    /// A snapshot with only this row and the table's version, for the next swap. After a success, it shows the result of this write. After a failure,
+    /// it shows a later version than the caller passed. The row may then be unchanged, or missing if the table does not have it.
     /// </summary>
     public TableSnapshot Table { get; }
 }

@@ -19,14 +19,16 @@ public readonly record struct TableVersion
     internal TableVersion(int number, long stamp) => (Number, Stamp) = (number, stamp);
 
     /// <summary>
-    /// The number of the version. It rises by exactly one with each commit, and never falls. It is 0 before the first commit. Only the
-    /// first commit can jump (see <see cref="TableOptions.VersionFloor"/>), and a successor of the table (see <see cref="TableRecovery"/>).
+    /// The number of the version. It is 0 before the first commit, rises by one with each commit, and never falls. It can jump only at the first commit
+    /// (see <see cref="TableOptions.VersionFloor"/>), and when a successor replaces the table (see <see cref="TableRecovery"/>).
     /// </summary>
     public int Number { get; }
 
     /// <summary>Opaque text that differs for each commit. Never null.</summary>
     public string Etag => TableEtag.Of(Stamp);
 
-    /// <summary>The number of commits since the first table of the cluster was made.</summary>
+    /// <summary>
+    /// The counter behind the etag. It counts the commits since the first table of the cluster was made, and jumps when a successor replaces the table.
+    /// </summary>
     internal long Stamp { get; }
 }

@@ -32,7 +32,7 @@ internal sealed class TableVersionFeed
     }
 
     /// <summary>
-    /// Handles a read that was to reach the highest known number. If it returned a lower one, a new register has replaced the one with that number.
+    /// Lowers the highest known number when a read expected it but returned a lower one. A new register has then replaced the one with the expected number.
     /// </summary>
     public void Correct(long expected, long number)
     {

@@ -33,6 +33,23 @@ public sealed class TableClientTests
     }
 
     [Fact]
+    public async Task DeleteAll_removes_a_row_that_was_written_after_its_read()
+    {
+        await using var cluster = new MemoryTableCluster();
+        Insert(cluster, TableState.HiddenKey);
+        cluster.Register.BeforeChange = _ =>
+        {
+            cluster.Register.BeforeChange = static _ => Task.CompletedTask;
+            Insert(cluster, "late");
+            return Task.CompletedTask;
+        };
+
+        await cluster.Client.DeleteAllAsync(Token);
+
+        Assert.Equal([TableState.HiddenKey], cluster.Register.Table.Rows.Keys);
+    }
+
+    [Fact]
     public async Task Heartbeat_needs_no_call_to_the_register()
     {
         await using var cluster = new MemoryTableCluster();

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Gossip.Tables;
 
 /// <summary>
-/// Chooses the rows that a clean-up removes: only those of dead silos. Some older providers of Orleans also remove others, and a slow silo then kills
-/// itself.
+/// Chooses the rows that a clean-up removes: by default only terminal rows, such as those of dead silos. Some older providers of Orleans also remove
+/// others, and a slow silo then kills itself.
 /// </summary>
 internal sealed class CleanupRule(DateTimeOffset before, Func<TableRow, DateTimeOffset?>? lastSign, TableCleanupScope scope)
 {

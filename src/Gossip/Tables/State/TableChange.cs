@@ -80,7 +80,7 @@ internal static class TableLimits
     public const int MaxRowBytes = 64 * 1024;
 
     /// <summary>
-    /// The largest table in bytes, with keys and rows. It must fit one frame together with its results. Ten thousand rows of Orleans take
+    /// The largest table in bytes, with keys and rows. It must fit one frame together with the results of recent changes. Ten thousand rows of Orleans take
     /// about two million bytes.
     /// </summary>
     public const int MaxBytes = 3 * 1024 * 1024;

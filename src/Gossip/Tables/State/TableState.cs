@@ -73,7 +73,7 @@ internal sealed class TableState : IRegisterState
     /// </summary>
     public ReadOnlyMemory<byte> Succeed(long above)
     {
-        var highest = above <= int.MaxValue ? Math.Max(above, Version.Number) : Version.Number; // no table can reach a higher number
+        var highest = above <= int.MaxValue ? Math.Max(above, Version.Number) : Version.Number; // ignores a height that no table can reach
         var number = (int)Math.Min(highest + SuccessorJump, int.MaxValue);
         return TableFormat.Encode(new RestoreTable(new TableVersion(number, Version.Stamp + (number - Version.Number)), [.. Rows.Select(row => (row.Key, row.Value))]) { Unknown = Unknown });
     }
