@@ -56,7 +56,7 @@ internal sealed class SequenceWindow
         }
         else
         {
-            for (var next = _highest + 1; next <= sequence; next++)
+            for (var next = sequence; next > _highest; next--) // downwards, because the highest possible number has no successor
             {
                 var bit = next % Size;
                 _bits[bit / BitsPerWord] &= ~(1UL << (int)(bit % BitsPerWord));

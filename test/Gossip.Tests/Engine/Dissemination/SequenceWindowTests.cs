@@ -41,6 +41,7 @@ public class SequenceWindowTests
         Assert.True(window.TryMark(SequenceWindow.Size));
         Assert.True(window.TryMark(1));
         Assert.False(window.TryMark(0));
+        Assert.True(window.TryMark(ulong.MaxValue - 1));
         Assert.True(window.TryMark(ulong.MaxValue));
         Assert.False(window.TryMark(ulong.MaxValue));
         Assert.True(window.TryMark(ulong.MaxValue - SequenceWindow.Size + 1));
