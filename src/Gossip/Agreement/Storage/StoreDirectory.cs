@@ -90,7 +90,9 @@ internal sealed class StoreDirectory : IDisposable
     /// <summary>Counts an opening of the store, after its content was found or created.</summary>
     public void CountBoot() => Identify(Identity with { Boots = Identity.Boots + 1 });
 
-    /// <summary>Checks that no other process opened the directory since. Locks prevent that only where they reach all machines.</summary>
+    /// <summary>
+    /// Checks that no other process opened the directory since. File locks prevent that only if they work across all machines that share the directory.
+    /// </summary>
     /// <exception cref="TableStoreException">Another process opened it, or the directory is gone. This process must not use it any more.</exception>
     public void CheckOwner()
     {
@@ -119,9 +121,17 @@ internal sealed class StoreDirectory : IDisposable
     public SafeFileHandle CreateLog(long number)
     {
         var log = File.OpenHandle(LogPath(number), FileMode.Create, FileAccess.ReadWrite, FileShare.Read);
-        RandomAccess.FlushToDisk(log);
-        Flush();
-        return log;
+        try
+        {
+            RandomAccess.FlushToDisk(log);
+            Flush();
+            return log;
+        }
+        catch
+        {
+            log.Dispose(); // on Windows, the next attempt could not open the file otherwise
+            throw;
+        }
     }
 
     public SafeFileHandle OpenLog(long number) => File.OpenHandle(LogPath(number), FileMode.Open, FileAccess.ReadWrite, FileShare.Read);
@@ -185,7 +195,7 @@ internal sealed class StoreDirectory : IDisposable
             : identity;
     }
 
-    /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may pass.</summary>
+    /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may be temporary.</summary>
     private static byte[]? ReadIfThere(string file)
     {
         try
