@@ -6,8 +6,8 @@ namespace Gossip;
 public sealed partial class GossipMessaging
 {
     /// <summary>
-    /// Sends a request to all members of a target, and returns each reply as it arrives. Each member that the target has at the call occurs exactly
-    /// once, with its reply or an error, at the latest after <see cref="RequestOptions.Timeout"/>.
+    /// Sends a request to all members of a target, and returns each reply as it arrives. The members are chosen when the enumeration begins. Each occurs
+    /// exactly once, with its reply or an error, at the latest after <see cref="RequestOptions.Timeout"/>.
     /// </summary>
     /// <remarks>Ending the enumeration early cancels the remaining requests and the tokens of their handlers.</remarks>
     /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>

@@ -38,10 +38,10 @@ public sealed partial class GossipMessaging
     }
 
     /// <summary>
-    /// Registers a handler for many small messages, which the thread that reads them from the network calls. It gets the reliable messages of each sender
+    /// Registers a handler for many small messages. The handler runs on the thread that reads from the network. It gets the reliable messages of each sender
     /// one after the other, in their order.
     /// </summary>
-    /// <typeparam name="T">The type of the messages. It must be registered. A structure without references needs no memory for each message.</typeparam>
+    /// <typeparam name="T">The type of the messages. It must be registered. A struct without references needs no allocation per message.</typeparam>
     /// <param name="handler">
     /// Handles a message and gets its sender. It must end within microseconds and never wait, because it delays everything else on its connection. If it
     /// throws, or the message does not fit the type, the sender gets <see cref="SendOutcome.Failed"/>.
@@ -62,7 +62,7 @@ public sealed partial class GossipMessaging
     }
 
     /// <summary>
-    /// Registers a handler for many small messages with a type number, which the thread that reads them from the network calls. It gets the reliable
+    /// Registers a handler for many small messages with a type number. The handler runs on the thread that reads from the network. It gets the reliable
     /// messages of each sender one after the other, in their order.
     /// </summary>
     /// <param name="type">The number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>

@@ -11,7 +11,7 @@ public sealed partial class GossipMessaging
     /// <param name="message">The object.</param>
     /// <returns>
     /// True when the message was accepted for sending. False when the node is unknown, has left or is dead, when too many messages to it are unfinished,
-    /// or when 64 MiB wait for the network. Then nothing is sent. <c>SendAsync</c> waits for room, or says what is wrong.
+    /// or when 64 MiB for that node are unsent or unacknowledged. Then nothing is sent. <c>SendAsync</c> waits for room, or says what is wrong.
     /// </returns>
     /// <remarks>
     /// An accepted message is retried until the node acknowledges it, for at most 5 seconds, and is handled at most once. Handlers with an

@@ -33,7 +33,7 @@ public sealed partial class GossipMessaging
             : SendUnmeasuredAsync(target, type, payload, options, cancellationToken);
     }
 
-    /// <summary>Measures a send. It is a method of its own, so that only measured messages need an object for the lambda.</summary>
+    /// <summary>Measures a send. It is a method of its own, so that only measured messages allocate the lambda's closure.</summary>
     private ValueTask<SendResult> SendMeasuredAsync(
         MessagingInstruments instruments, Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {

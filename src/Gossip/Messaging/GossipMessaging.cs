@@ -14,7 +14,7 @@ public sealed partial class GossipMessaging
     /// </summary>
     public const int MaxMessageSize = MessageLimits.MaxPayloadSize;
 
-    /// <summary>The number of the library's own requests that are handled at the same time. Their handlers do not wait.</summary>
+    /// <summary>The concurrency limit for the library's own requests. Their handlers wait only briefly, if at all.</summary>
     private const int EngineConcurrency = 4;
 
     /// <summary>The longest time that a stopping node waits until its last answers are sent.</summary>
@@ -53,7 +53,7 @@ public sealed partial class GossipMessaging
         _lanes = new LaneTable(host, Counters, _answering, options);
         _pending = new PendingDeliveries(host, transmitter, formats, Counters, options.MaxPending, options.SendQueue);
         var largest = options.LargestMessage;
-        var parts = new PartSender((to, type, payload, requestOptions, token) => _sender!.RequestAsync(to, type, payload, requestOptions, token), host.TimeProvider);
+        var parts = new PartSender((to, type, payload, requestOptions, token) => _sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
         _parts = new PartStore(largest, options.HandlerBytes, host.TimeProvider);
         _handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)), options: null);
         _invocation = new HandlerInvocation(host, _handlers, _pipeline, compression, parts, largest, Counters);
@@ -92,6 +92,9 @@ public sealed partial class GossipMessaging
 
     /// <summary>The number of running handlers.</summary>
     internal int RunningHandlers => _dispatcher.Running;
+
+    /// <summary>Whether a thread handles or sends a message. Virtual clocks wait for that.</summary>
+    internal bool IsBusy => _dispatcher.IsBusy || _engineDispatcher.IsBusy || !_answering.WhenIdle().IsCompleted;
 
     /// <summary>The number of received messages that wait for their handler.</summary>
     internal int WaitingMessages => _dispatcher.Waiting;
@@ -194,7 +197,7 @@ public sealed partial class GossipMessaging
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
         RequestCoreAsync(to, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
 
-    /// <summary>Finds a member by its process start. Returns null for a client and for an earlier process start.</summary>
+    /// <summary>Finds a member by its id and generation. Returns null for a client and for any other generation.</summary>
     internal ClusterMember? Find(NodeInstance instance) => _host.View.Find(instance.Id) is { } member && member.Instance == instance ? member : null;
 
     /// <summary>Handles a received, decrypted packet of kind <see cref="PacketKind.Data"/>. Accepts any bytes and never blocks.</summary>

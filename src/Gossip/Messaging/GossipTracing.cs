@@ -57,7 +57,7 @@ internal static class GossipTracing
 
     /// <summary>
     /// Starts the span of a handler as a child of the span that sent the message, and adds the baggage of that span. Returns null without a listener,
-    /// or when a listener throws: that costs the trace, and not the message.
+    /// or when a listener throws. The message is then handled without a trace.
     /// </summary>
     public static Activity? StartHandle(MessageContext context, ILogger logger)
     {
@@ -88,7 +88,7 @@ internal static class GossipTracing
         {
             foreach (var (key, value) in propagator.ExtractBaggage(context.Headers, Read) ?? [])
             {
-                activity.AddBaggage(key, value); // the last item comes first in both
+                activity.AddBaggage(key, value); // keeps the order: ExtractBaggage and Activity.Baggage both list the last item first
             }
         }
 

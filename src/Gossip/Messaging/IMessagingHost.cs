@@ -37,7 +37,7 @@ internal interface IMessagingHost
     /// <summary>The logger of the node. It never throws.</summary>
     ILogger Logger { get; }
 
-    /// <summary>Whether other members may relay messages to this node. They may not where a connection proves the identity of its sender.</summary>
+    /// <summary>Whether other members may relay messages to this node. False when each connection proves the identity of its sender.</summary>
     bool MayRelay => true;
 
     /// <summary>Runs work on another thread.</summary>

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Gets the label of a value for metrics. Only the first values have labels of their own, because each label costs memory here and in the monitoring
-/// system, and other nodes choose topics.
+/// Gets the label of a value for metrics. Only the first 100 distinct values get labels of their own. Each label costs memory here and in the monitoring
+/// system, and other nodes can send any number of different topics.
 /// </summary>
 /// <param name="name">Gets the label of a value.</param>
 internal sealed class LabelSet<T>(Func<T, string> name)

@@ -33,7 +33,7 @@ internal static class MessageLimits
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
     public static readonly TimeSpan MaxTimeout = TimeSpan.FromHours(1);
 
-    /// <summary>The shortest window. Within a few rounds of gossip nothing could be repaired.</summary>
+    /// <summary>The shortest broadcast window. A shorter one would leave too few rounds of gossip to repair a lost broadcast.</summary>
     public static readonly TimeSpan MinBroadcastWindow = TimeSpan.FromSeconds(1);
     public static readonly TimeSpan MaxBroadcastWindow = TimeSpan.FromMinutes(10);
 

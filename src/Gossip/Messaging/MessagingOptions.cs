@@ -8,11 +8,11 @@ public sealed class MessagingOptions
 {
     private int? _handlerConcurrency;
 
-    /// <summary>The number of messages that the node handles at the same time, at least 1. Default: 256.</summary>
+    /// <summary>The limit for messages that the node handles at the same time, at least 1. Default: 256.</summary>
     /// <remarks>
-    /// A handler without a running message gets a place even when all are taken. So slow handlers do not delay others, and up to twice as many
-    /// messages can run. With 1, all messages are handled one after the other. By default, handlers may block at most twice as many threads as there
-    /// are processors, and at least 8. If you set a value, it is the limit for both.
+    /// A handler without a running message can start one even when the limit is reached. So slow handlers do not delay others, and up to twice as many
+    /// messages can run. With 1, all messages are handled one after the other. A second limit applies to the threads that handlers occupy. By default, it
+    /// is twice the number of processors, but at least 8. A value that you set limits both messages and threads.
     /// </remarks>
     public int HandlerConcurrency
     {
@@ -21,7 +21,7 @@ public sealed class MessagingOptions
     }
 
     /// <summary>
-    /// The number of messages that can wait for one handler, at least 0. All handlers together have room for a seventh more. Default: 1024.
+    /// The number of messages that can wait for one handler, at least 0. The limit for all handlers together is 8/7 of this value. Default: 1024.
     /// </summary>
     public int HandlerQueue { get; set; } = MessageLimits.DefaultQueue;
 
@@ -41,7 +41,7 @@ public sealed class MessagingOptions
     /// </remarks>
     public int MaxMessageBytes { get; set; } = MessageLimits.DefaultMaxMessage;
 
-    /// <summary>The number of unfinished requests and reliable messages of this node, at least 1. Default: 65536.</summary>
+    /// <summary>The largest number of unfinished requests and reliable messages of this node, at least 1. Default: 65536.</summary>
     /// <remarks>A message to several targets counts once for each of them.</remarks>
     public int MaxPending { get; set; } = MessageLimits.DefaultPending;
 
@@ -51,7 +51,7 @@ public sealed class MessagingOptions
     public int SendQueue { get; set; } = MessageLimits.DefaultQueue;
 
     /// <summary>
-    /// The number of bytes that this node relays in a second between members that cannot reach each other, for example because of a firewall. 0 to 1
+    /// The largest number of bytes that this node relays in a second between members that cannot reach each other, for example because of a firewall. 0 to 1
     /// GiB. Default: 8 MiB.
     /// </summary>
     /// <remarks>
@@ -68,7 +68,8 @@ public sealed class MessagingOptions
     public TimeSpan BroadcastWindow { get; set; } = BroadcastLimits.DefaultWindow;
 
     /// <summary>
-    /// The largest size of these messages on each node, in bytes. The oldest ones are removed first. 8 MiB to 1 GiB. Default: 16 MiB.
+    /// The largest total size of the broadcasts that each node keeps for members that missed them, in bytes. The oldest ones are removed first. 8 MiB to 1
+    /// GiB. Default: 16 MiB.
     /// </summary>
     public int BroadcastBytes { get; set; } = BroadcastLimits.DefaultBytes;
 

@@ -1,15 +1,15 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Runs handlers on the thread pool, a bounded number at the same time, with a bounded queue before them. Handlers take turns, and one that has
-/// nothing running always gets a slot, so a slow handler, or one that hangs, delays its own messages only.
+/// Runs handlers on the thread pool, a bounded number at the same time, with a bounded queue before them. Handlers take turns, and extra slots are
+/// reserved for handlers with nothing running. So a slow or hanging handler delays only its own messages.
 /// </summary>
 internal sealed class HandlerDispatcher
 {
     /// <summary>The interval at which held messages are checked for timeouts.</summary>
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(1);
 
-    /// <summary>The largest share of one handler in the places and bytes of the queue, as a multiple of the free ones.</summary>
+    /// <summary>Limits one handler's share of the queue. It may occupy this many times the room that is still free, in messages and in bytes.</summary>
     private const int LargestShare = 7;
 
     private readonly Lock _gate = new();
@@ -22,7 +22,7 @@ internal sealed class HandlerDispatcher
     private readonly List<HandlerSlot> _all = []; // created on demand
     private readonly Stack<HandlerSlot> _slots = new(); // the idle ones
     private readonly HashSet<HandlerEntry> _entries = []; // handlers whose gates are in use
-    private readonly HashSet<ArrivalOrder> _orders = []; // the orders of senders with held messages
+    private readonly HashSet<ArrivalOrder> _orders = []; // one for each sender with messages that wait for an earlier one
     private readonly HashSet<HandlerSlot> _excluded = []; // slots whose handlers await WhenIdle themselves
     private int _running;
     private int _threads; // running handlers that occupy a thread, because they await nothing
@@ -55,6 +55,9 @@ internal sealed class HandlerDispatcher
 
     public bool HasWaiting => _waiting > 0;
 
+    /// <summary>Whether a handler occupies a thread, or is about to start.</summary>
+    public bool IsBusy => Volatile.Read(ref _threads) > 0;
+
     /// <summary>Whether no message of a handler waits or runs here.</summary>
     public bool HasNoneOf(HandlerEntry handler)
     {
@@ -86,7 +89,7 @@ internal sealed class HandlerDispatcher
     {
         lock (_gate)
         {
-            // The sender has given up a message that arrives after its successors were released. Handling it now would break their order.
+            // If a message arrives after later ones were released, its sender has abandoned it. Handling it now would break their order.
             var isPast = message.Key is not null && message.Order?.IsPast(message.Context.Id) == true;
             message.Order?.Arrive(message.Context.Id, message.Oldest);
             var isTaken = !isPast && HasRoom(message.Handler, message.Context.Size);
@@ -140,7 +143,7 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    /// <summary>Frees the thread of a handler that awaits something, until <see cref="Resume"/>.</summary>
+    /// <summary>Stops counting an awaiting handler towards the thread limit, until <see cref="Resume"/>.</summary>
     public void Suspend()
     {
         lock (_gate)
@@ -190,7 +193,7 @@ internal sealed class HandlerDispatcher
         {
             var last = Settle(slot);
 
-            // A row of slow messages occupies its slot for long. So a slot gets a row only while half of the slots are free.
+            // A row (a batch from one gate) of slow messages occupies its slot for long. So a slot gets one only while at least half of the slots are free.
             if (_turns.Count == 0 && _running <= _options.HandlerConcurrency / 2 && _threads <= _options.HandlerThreads / 2 && last.Handler.OnlyGateOf(last) is { } gate && slot.TryGiveRow(gate))
             {
                 return true;
@@ -234,8 +237,8 @@ internal sealed class HandlerDispatcher
     }
 
     /// <summary>
-    /// Whether a handler can get a slot. The same number of slots again is reserved for handlers that have none, so that other handlers cannot block
-    /// them. Only a node with a single slot handles all messages one after the other.
+    /// Whether a handler can get a slot. The limits are doubled for a handler with nothing running, so that other handlers cannot block it. Only a node
+    /// with a single slot handles all messages one after the other.
     /// </summary>
     private bool HasSlot(HandlerEntry handler)
     {
@@ -389,7 +392,7 @@ internal sealed class HandlerDispatcher
     }
 
     /// <summary>
-    /// Passes on held messages whose timeout has ended. They are then refused as expired, so no message of a vanished sender is kept.
+    /// Passes on held messages whose timeout has ended. They are then refused as expired, so they do not stay in memory after their sender has died.
     /// </summary>
     private void Sweep()
     {

@@ -1,7 +1,7 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// A registered handler with its gates and its waiting messages. All but the handler is guarded by <see cref="HandlerDispatcher"/>.
+/// A registered handler with its gates and its waiting messages. Its mutable state is guarded by <see cref="HandlerDispatcher"/>.
 /// </summary>
 internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
 {
@@ -13,12 +13,12 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>Handles a message on the reading thread, if the handler allows it.</summary>
     public InlineHandler? Inline { get; init; }
 
-    /// <summary>Whether the handler has gates. Most handlers have none, and their messages skip all of this.</summary>
+    /// <summary>Whether the handler has gates. Gates enforce its concurrency limit and its ordering. Most handlers have none.</summary>
     public bool HasGates { get; } = options.MaxConcurrency is not null || options.Ordering != MessageOrdering.None;
 
     public bool IsOrdered { get; } = options.Ordering != MessageOrdering.None;
 
-    /// <summary>Whether no message waits at a gate.</summary>
+    /// <summary>Whether no message holds a gate or waits at one.</summary>
     public bool IsIdle => _byKey.Count == 0 && _all is not { IsIdle: false };
 
     /// <summary>The messages that only wait for a slot.</summary>
@@ -33,7 +33,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>The size of all waiting and running messages, in bytes.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>Gets the ordering key of a message. <paramref name="sender"/> is the sender as an object, if it exists already.</summary>
+    /// <summary>Gets the ordering key of a message. <paramref name="sender"/> is the boxed sender for reuse as a key, or null.</summary>
     public object? KeyOf(MessageContext context, object? sender) => options.Ordering.KeyOf(context, sender);
 
     /// <summary>
@@ -88,8 +88,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     }
 
     /// <summary>
-    /// The gate of a handled message, if it is the only gate of this handler. The next message that waits there can proceed without checking another
-    /// one.
+    /// Gets the gate of a message's key, if the handler has no concurrency limit of its own. Messages that wait there need to pass no other gate.
     /// </summary>
     public HandlerGate? OnlyGateOf(in InboundMessage message) =>
         _all is null && message.Key is { } key ? _byKey.GetValueOrDefault(key) : null;

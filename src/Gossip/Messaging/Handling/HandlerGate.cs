@@ -4,8 +4,8 @@ namespace Gossip.Messaging;
 internal sealed class HandlerGate(int limit)
 {
     /// <summary>
-    /// The largest number of waiting messages that a slot takes together, up to about <see cref="LargestRow"/> bytes. It makes the cost of the lock
-    /// for each row negligible.
+    /// The largest number of messages in a row, which is a batch of waiting messages that a slot takes at once. A row also ends at about
+    /// <see cref="LargestRow"/> bytes. The lock is taken once per row, which makes its cost negligible.
     /// </summary>
     public const int LongestRow = 32;
 
@@ -29,7 +29,7 @@ internal sealed class HandlerGate(int limit)
         return false;
     }
 
-    /// <summary>Ends the passage of a message. Returns true when a waiting message takes its place.</summary>
+    /// <summary>Frees the place of a handled message. Returns true when a waiting message takes its place.</summary>
     public bool Leave(out InboundMessage next)
     {
         if (_waiting.TryDequeue(out next))

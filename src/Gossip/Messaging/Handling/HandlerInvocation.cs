@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 
@@ -10,37 +9,16 @@ internal sealed class HandlerInvocation(
     IMessagingHost host, HandlerTable handlers, InboundPipeline pipeline, PayloadCompression compression, PartSender parts, SizeLimit maxReply, MessagingCounters counters)
 {
     private readonly CancellationTokenSource _stopped = new();
-    private readonly ConcurrentDictionary<(NodeInstance, ulong), CancellationTokenSource> _requests = new();
 
     /// <summary>Fires when the node has stopped.</summary>
     public CancellationToken Stopped => _stopped.Token;
 
-    /// <summary>
-    /// Creates the token source of a request, which fires when the sender gives up. It is disposed of when the request was handled or refused.
-    /// </summary>
-    public CancellationTokenSource OpenRequest(NodeInstance sender, ulong sequence, TimeSpan timeout)
-    {
-        var source = new CancellationTokenSource(timeout, host.TimeProvider);
-        _requests[(sender, sequence)] = source;
-        return source;
-    }
-
-    /// <summary>Cancels the handler of a request whose sender no longer waits.</summary>
-    public void OnCancel(NodeInstance sender, ulong sequence)
-    {
-        if (_requests.TryGetValue((sender, sequence), out var source))
-        {
-            Cancel(source);
-        }
-    }
+    public OpenRequests Requests { get; } = new(host.TimeProvider);
 
     public void Stop()
     {
-        Cancel(_stopped);
-        foreach (var source in _requests.Values)
-        {
-            Cancel(source);
-        }
+        OpenRequests.Cancel(_stopped);
+        Requests.Stop();
     }
 
     /// <summary>Runs the handler of a message. Never throws, because it is the outermost call of a thread.</summary>
@@ -111,8 +89,7 @@ internal sealed class HandlerInvocation(
         var context = message.Context;
         if (message.Cancellation is { } source)
         {
-            _requests.TryRemove((context.Sender, context.Id), out _);
-            source.Dispose();
+            Requests.Close(new RequestKey(context.Sender, context.Id, message.Answers is LanePeer), source);
         }
 
         if (message.Answers is { } answers)
@@ -144,20 +121,6 @@ internal sealed class HandlerInvocation(
     }
 
     private bool IsWatched => GossipTracing.HasListeners || host.Hooks.WantsHandlers || host.Instruments is { IsWatched: true };
-
-    private static void Cancel(CancellationTokenSource source)
-    {
-        try
-        {
-            // Callbacks are users' code. They must not run on a reading thread, and their exceptions are ignored.
-            _ = source.CancelAsync().ContinueWith(
-                static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-        }
-        catch (ObjectDisposedException)
-        {
-            // The request ended at the same moment.
-        }
-    }
 
     /// <summary>Calls a handler. Async-local values that it sets do not reach the next handler.</summary>
     private ValueTask<MessagePayload> Start(MessageHandler handler, MessageContext context, CancellationToken token)
@@ -293,8 +256,8 @@ internal sealed class HandlerInvocation(
         }
         catch (OperationCanceledException) when (context.Verb == MessageVerb.Request && token.IsCancellationRequested && !_stopped.IsCancellationRequested)
         {
-            // The requester gives up at the same moment. With an answer, it would be chance whether the requester sees a timeout or an exception of
-            // the handler.
+            // The requester stops waiting at the same moment, so no answer is sent. An answer would race with the requester's own timeout, and the
+            // requester would see either a timeout or the handler's exception.
             return new Answer(SendOutcome.TimedOut);
         }
         catch (OperationCanceledException e) when (token.IsCancellationRequested)

@@ -6,7 +6,7 @@ public sealed record HandlerOptions
     private static readonly HandlerOptions Default = new();
 
     /// <summary>
-    /// The number of messages that the handler processes at the same time, at least 1. Further messages wait and count towards
+    /// The largest number of messages that the handler processes at the same time, at least 1. Further messages wait and count towards
     /// <see cref="MessagingOptions.HandlerQueue"/> and <see cref="MessagingOptions.HandlerBytes"/>. Default: null, for no limit besides
     /// <see cref="MessagingOptions.HandlerConcurrency"/>.
     /// </summary>

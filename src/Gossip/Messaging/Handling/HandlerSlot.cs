@@ -113,7 +113,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
         return index < Count;
     }
 
-    /// <summary>Sends the answer to a message at once when this thread has nothing else to do. Otherwise answers to one sender gather for a moment.</summary>
+    /// <summary>Sends the answer to a message at once when this thread has nothing else to do. Otherwise answers to one sender are briefly batched.</summary>
     private void Answer(int index, ref AnswerPath? owed)
     {
         var answers = _messages[index].Answers;

@@ -4,8 +4,8 @@ namespace Gossip;
 /// The messages of a handler that are handled one after the other: those with equal keys. Messages with different keys are handled concurrently.
 /// </summary>
 /// <remarks>
-/// Reliable messages of one sender with equal keys are handled in the order in which they were sent, even if some were lost and sent again. A message
-/// that its sender gave up delays no other one.
+/// Reliable messages of one sender with equal keys are handled in the order in which they were sent, even if some were lost and sent again. A message that
+/// timed out or was cancelled at its sender does not hold back later ones.
 /// </remarks>
 public abstract class MessageOrdering
 {
@@ -31,7 +31,9 @@ public abstract class MessageOrdering
         return new Header(name);
     }
 
-    /// <summary>Gets the key of a message, or null for an unordered message. <paramref name="sender"/> is the sender as an object, if it exists already.</summary>
+    /// <summary>
+    /// Gets the key of a message, or null for an unordered message. <paramref name="sender"/> is the boxed sender for reuse as a key, or null.
+    /// </summary>
     internal abstract object? KeyOf(MessageContext context, object? sender);
 
     private sealed class Unordered : MessageOrdering

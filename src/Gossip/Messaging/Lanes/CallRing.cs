@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The unfinished calls of a lane by their numbers. Nearly all numbers lie close together, and find their calls in an array. A call that is much
+/// The unfinished calls of a lane by their numbers. Nearly all numbers lie close together, so they serve as indexes into a ring buffer. A call that is much
 /// older than the others moves to a dictionary.
 /// </summary>
 internal sealed class CallRing
@@ -64,7 +64,7 @@ internal sealed class CallRing
 
     private int Index(ulong number) => (int)(number & (ulong)(_slots.Length - 1));
 
-    /// <summary>Calls that had places of their own have them in the larger array, too.</summary>
+    /// <summary>Doubles the array. Calls in different slots stay in different slots.</summary>
     private void Grow()
     {
         var former = _slots;

@@ -19,16 +19,16 @@ internal enum LaneArrival
     Foreign,
 }
 
-/// <summary>The receiving side of a lane: it accepts each frame once and in order. Without sockets, clocks and tasks; guarded by its owner.</summary>
+/// <summary>The receiving side of a lane: it accepts each frame once and in order. It uses no sockets, clocks or tasks. The owner must lock.</summary>
 internal sealed class IncomingLane
 {
     /// <summary>The number of the lane; 0 before its first packet.</summary>
     public ulong Id { get; private set; }
 
-    /// <summary>The last frame that arrived with all before it.</summary>
+    /// <summary>The number up to which all frames have arrived.</summary>
     public ulong Complete { get; private set; }
 
-    /// <summary>The highest stamp that arrived.</summary>
+    /// <summary>The highest stamp (transmission number) that arrived.</summary>
     public ulong Seen { get; private set; }
 
     /// <summary>The number of messages that are finished, whatever their outcome is.</summary>

@@ -9,7 +9,7 @@ internal sealed class LaneFrame(int size)
     /// <summary>The room for the packet header and the lane's header, which are written anew for each transmission.</summary>
     public const int HeaderRoom = PacketHeader.Size + LaneHeader.MaxSize;
 
-    /// <summary>What a frame counts beside its content, in bytes, so that many small frames have a limit, too.</summary>
+    /// <summary>The bytes that are charged for each frame on top of its content, so that byte limits also bound the number of small frames.</summary>
     public const int Overhead = 2048;
 
     /// <summary>The first byte of the key of a skipped message. The second byte is the same as for a message.</summary>
@@ -25,7 +25,7 @@ internal sealed class LaneFrame(int size)
 
     public int Size => End - HeaderRoom;
 
-    /// <summary>What the frame counts among those under way.</summary>
+    /// <summary>The bytes that the frame counts towards the limit for sent, unacknowledged frames.</summary>
     public int Cost => Size + Overhead;
 
     /// <summary>The number of the first message or request.</summary>
@@ -37,7 +37,7 @@ internal sealed class LaneFrame(int size)
     /// <summary>The number of messages among them.</summary>
     public int Messages { get; private set; }
 
-    /// <summary>The number of messages that were removed.</summary>
+    /// <summary>The number of messages that were removed when the frame was cleared.</summary>
     public int Skipped { get; private set; }
 
     /// <summary>Whether the frame contains answers, or cancels requests.</summary>
@@ -70,7 +70,7 @@ internal sealed class LaneFrame(int size)
     /// <param name="firstRefused">The result of <see cref="OutgoingLane.FirstRefused"/>.</param>
     public bool IsUnhandled(ulong firstRefused) => IsUnseen || Number >= firstRefused;
 
-    /// <summary>Whether the other node has the frame.</summary>
+    /// <summary>Whether the frame was released, because it was acknowledged or dropped.</summary>
     public bool IsOver { get; private set; }
 
     public Span<byte> Free => _buffer.AsSpan(End);

@@ -11,7 +11,7 @@ internal struct LaneHeader
     /// <summary>The largest size of the header with its key and length, in bytes.</summary>
     public const int MaxSize = 160;
 
-    // 1 and 2 are the target, as in all messages, so that a relay finds it.
+    // Fields 1 and 2 hold the target, as in all messages, so that a relay finds it.
     private const int TargetField = 1;
     private const int GenerationField = 2;
     private const int LaneField = 4;
@@ -82,7 +82,7 @@ internal struct LaneHeader
     /// <summary>The lane in the other direction. The next fields are about it.</summary>
     public ulong AckedLane { readonly get => _ackedLane; init => _ackedLane = value; }
 
-    /// <summary>The last frame that arrived with all before it.</summary>
+    /// <summary>The number up to which all frames have arrived.</summary>
     public ulong Acked { readonly get => _acked; init => _acked = value; }
 
     /// <summary>The highest stamp that arrived.</summary>
@@ -94,7 +94,7 @@ internal struct LaneHeader
     /// <summary>The number of messages that may be unfinished at the same time.</summary>
     public int Room { readonly get => _room; init => _room = value; }
 
-    /// <summary>Whether the node has forgotten a lane that it knew.</summary>
+    /// <summary>Whether the node refuses the acknowledged lane, because it has forgotten that lane or has restarted.</summary>
     public bool IsLost { readonly get => _isLost; init => _isLost = value; }
 
     public static bool TryRead(ReadOnlySpan<byte> source, out LaneHeader header)

@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// A message or request on its way into a lane. Usually it is encoded directly into the lane's frame. A message for several lanes, or with headers,
-/// is encoded before.
+/// is encoded in advance.
 /// </summary>
 internal readonly struct LaneMessage
 {

@@ -15,8 +15,8 @@ internal sealed partial class LanePeer
     private const long MaxKept = 64L << 20;
 
     /// <summary>
-    /// Answers without a reply are dropped, too, while all unacknowledged answers take at least this many bytes. Only a node that acknowledges
-    /// nothing lets so many gather.
+    /// Answers without a reply are dropped, too, while all unacknowledged answers take at least this many bytes. This limit is reached only when the other
+    /// node acknowledges nothing.
     /// </summary>
     private const long MaxKeptWithReceipts = MaxKept + (8L << 20);
 
@@ -60,11 +60,11 @@ internal sealed partial class LanePeer
     {
         lock (_arriving)
         {
-            // The reading thread held the lock while it ran handlers.
+            // Taking the lock is the wait: a reading thread holds it while it runs inline handlers.
         }
     }
 
-    /// <summary>The node was restarted, and has refused a packet for its earlier process start.</summary>
+    /// <summary>Ends all calls after the other node has restarted and refused a packet for its earlier generation.</summary>
     public void OnRestarted(in LaneHeader refusal)
     {
         Changes changes = default;

@@ -1,17 +1,19 @@
 namespace Gossip.Messaging;
 
-/// <content>One timer for everything that is due some time. Called with the lock held, except for <see cref="OnTimer"/>.</content>
+/// <content>One timer for all deadlines and delays. The methods are called with the lock held, except for <see cref="OnTimer"/>.</content>
 internal sealed partial class LanePeer
 {
-    /// <summary>The time for which an acknowledgement waits for a frame that can carry it. It is shorter than a sender's patience.</summary>
+    /// <summary>
+    /// The time for which an acknowledgement waits for a frame that can carry it. It is shorter than the time after which the sender asks for one.
+    /// </summary>
     private static readonly TimeSpan AcknowledgementDelay = TimeSpan.FromMilliseconds(200);
 
     private TimeSpan _armed = TimeSpan.MaxValue;
-    private TimeSpan _deadline = TimeSpan.MaxValue; // no call ends earlier
+    private TimeSpan _deadline = TimeSpan.MaxValue; // no call times out earlier
     private TimeSpan _acknowledgeAt = TimeSpan.MaxValue;
     private TimeSpan _answerAt = TimeSpan.MaxValue;
     private TimeSpan _askAt = TimeSpan.MaxValue; // when the other node has been silent for too long
-    private TimeSpan _resumeAt; // after a failure
+    private TimeSpan _resumeAt; // when sending resumes after a failure or repeated losses
 
     private void OnTimer()
     {
@@ -64,7 +66,7 @@ internal sealed partial class LanePeer
         Finish(changes);
     }
 
-    /// <summary>Has a call end at its deadline.</summary>
+    /// <summary>Arms the timer, so that a call times out at its deadline.</summary>
     private void Watch(PendingCall call)
     {
         if (call.Deadline < _deadline)
@@ -79,14 +81,11 @@ internal sealed partial class LanePeer
         if (due < _armed)
         {
             _armed = due;
-            var wait = due - _table.Now;
-
-            // Timers count whole milliseconds and truncate the rest. Without rounding up they would fire just too early, and spin.
-            _timer.Change(wait > TimeSpan.Zero ? TimeSpan.FromMilliseconds(Math.Ceiling(wait.TotalMilliseconds)) : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+            _timer.FireAfter(due - _table.Now);
         }
     }
 
-    /// <summary>Ends the calls whose timeouts have passed. A message that the other node does not have yet is never handled then.</summary>
+    /// <summary>Ends the calls whose timeouts have passed. Their unacknowledged messages are marked as skipped in all later transmissions.</summary>
     private void Expire(TimeSpan now, ref Changes changes)
     {
         foreach (var call in _calls.All.Where(call => call.Deadline <= now).ToArray())
@@ -108,7 +107,7 @@ internal sealed partial class LanePeer
     }
 
     /// <summary>
-    /// Asks the other node how far the lane has come. That costs less than to send everything again, which is rarely necessary: most often the node
+    /// Asks the other node which frames it has received. That costs less than to send everything again, which is rarely necessary: most often the node
     /// is only slow.
     /// </summary>
     private void Ask(TimeSpan now)

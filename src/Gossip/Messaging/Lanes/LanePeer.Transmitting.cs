@@ -7,24 +7,24 @@ namespace Gossip.Messaging;
 
 /// <content>The way to the network.</content>
 /// <remarks>
-/// Messages never wait for a batch to fill. One that is alone is sent by the thread of its caller, because waking another thread takes longer. While
-/// more are under way, another thread sends, and what is added meanwhile shares the next frame.
+/// Messages never wait for a batch to fill. When no other call is unfinished, the caller's thread sends the message, because waking another thread takes
+/// longer. Otherwise another thread sends, and messages that are added meanwhile share the next frame.
 /// </remarks>
 internal sealed partial class LanePeer
 {
-    /// <summary>The number of frames that share a system call.</summary>
+    /// <summary>The largest number of frames that share a system call.</summary>
     private const int FramesTogether = 16;
 
-    /// <summary>The number of vain questions after which another connection is tried.</summary>
+    /// <summary>The number of unanswered requests for an acknowledgement after which another connection is tried.</summary>
     private const int MaxAsks = 3;
 
-    /// <summary>The number of failures in a row after which answers are given up. That takes a minute.</summary>
+    /// <summary>The number of failures in a row after which unacknowledged answers are dropped. These failures take about a minute.</summary>
     private const int MaxFailures = 32;
 
-    /// <summary>The interval at which a lane through a third member tries the direct way.</summary>
+    /// <summary>The interval at which a relayed lane tries a direct connection.</summary>
     private static readonly TimeSpan DirectPeriod = TimeSpan.FromSeconds(10);
 
-    private readonly byte[] _headers = new byte[LaneFrame.HeaderRoom]; // of the thread that transmits
+    private readonly byte[] _headers = new byte[LaneFrame.HeaderRoom]; // used only by the thread that transmits
     private ITransportConnection? _path; // carries this lane as long as it works, because two connections do not keep the order
     private ITransportConnection? _arrival; // carried the latest packet of the other node
     private ITransportConnection? _heldOn;
@@ -34,12 +34,12 @@ internal sealed partial class LanePeer
     private bool _mustAnswer;
     private bool _mustAsk;
     private ulong _forgotten; // a lane of the other node that this node does not know any more
-    private ulong _refused; // its frame that arrived
+    private ulong _refused; // the number of the refused frame of that forgotten lane
     private int _failures; // in a row
-    private int _losses; // since the other node received something new
+    private int _losses; // detected frame losses since the other node last acknowledged a new frame
     private TimeSpan _failedAt;
     private TimeSpan _directAt;
-    private int _asks; // without an answer
+    private int _asks; // unanswered requests for an acknowledgement
 
     void IThreadPoolWorkItem.Execute()
     {
@@ -110,7 +110,7 @@ internal sealed partial class LanePeer
             _path = _path is RelayedConnection ? null : _path; // the third member does not reach the target
             if (_failures >= MaxFailures && _calls.Count == 0 && _waiting.Count == 0)
             {
-                BeginLane(); // only answers are left, and their node does not come back
+                BeginLane(); // only answers are left, and the other node stays unreachable
             }
         }
 
@@ -271,7 +271,7 @@ internal sealed partial class LanePeer
         return PacketHeader.Size + writer.Position;
     }
 
-    /// <summary>Puts the answers for handled messages into a frame. One answer covers all messages in a row.</summary>
+    /// <summary>Puts the answers for handled messages into a frame. One receipt covers messages with consecutive numbers.</summary>
     private void AddHandled()
     {
         var numbers = CollectionsMarshal.AsSpan(_handled);

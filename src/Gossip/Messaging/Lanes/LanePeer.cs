@@ -5,13 +5,15 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
 {
-    /// <summary>The number of messages that a node accepts before it has said how many it takes.</summary>
+    /// <summary>The lowest limit for unfinished messages to one node. It applies until that node announces a higher one.</summary>
     public const int LeastRoom = 1024;
 
-    /// <summary>Posted messages are refused while the frames that the other node does not have take at least this many bytes.</summary>
+    /// <summary>Posted messages are refused while the unsent and unacknowledged frames take at least this many bytes.</summary>
     private const long MaxPosted = 64L << 20;
 
-    /// <summary>So many failed attempts take some tenths of a second. A connection that has just broken is dialled again sooner.</summary>
+    /// <summary>
+    /// The number of failed attempts after which a call can end early. They take some tenths of a second, longer than replacing a broken connection.
+    /// </summary>
     private const int VainAttempts = 4;
 
     private static readonly Answer Gone = new(SendOutcome.Left, "the member left, died or restarted");
@@ -27,10 +29,10 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     private LaneSend? _unused;
     private Answer? _closed;
     private ulong _sentMessages;
-    private ulong _finishedMessages; // of these, as the other node says
+    private ulong _finishedMessages; // the sent messages that the other node reports as finished
     private int _room = LeastRoom;
     private TimeSpan _usedAt;
-    private bool _isStarved; // known to the table as waiting for a place
+    private bool _isStarved; // queued in the table, because a call waits for a place under MaxPending
 
     public LanePeer(LaneTable table, NodeInstance instance)
     {
@@ -47,7 +49,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     /// <summary>The instance as an ordering key, made once.</summary>
     public object Key { get; }
 
-    /// <summary>The result of a message that only this node had to handle, and did.</summary>
+    /// <summary>The shared result of all messages that were sent only to this peer and were handled.</summary>
     public SendResult Handled { get; }
 
     /// <summary>The time of the last packet or call, or null while calls wait.</summary>
@@ -123,7 +125,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         return true;
     }
 
-    public void Request(in LaneMessage message, LaneRequest request)
+    public ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(in LaneMessage message, LaneRequest request, CancellationToken cancellationToken)
     {
         Changes changes = default;
         lock (_gate)
@@ -132,6 +134,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         }
 
         Finish(changes);
+        return request.WaitAsync(this, cancellationToken);
     }
 
     /// <summary>Ends a call whose caller no longer waits.</summary>
@@ -164,7 +167,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         Finish(changes);
     }
 
-    /// <summary>Keeps a call whose caller has its result for another message.</summary>
+    /// <summary>Returns a finished call object to the pool, so that another message can reuse it.</summary>
     public void Return(LaneSend send)
     {
         LaneSend? first;
@@ -218,7 +221,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         Finish(changes);
     }
 
-    // What follows is called with the lock held, up to Finish. The changes collect what must happen without the lock.
+    // The members from here to Finish (exclusive) are called with the lock held. Changes collects the work to do after the lock is released.
 
     /// <summary>Adds a call to the lane, or to those that wait for room.</summary>
     private void Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, ref Changes changes)
@@ -296,7 +299,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Waits until other calls of the node end.</summary>
+    /// <summary>Queues this peer in the table, which starts its waiting calls when other calls free their places.</summary>
     private void Starve(ref Changes changes)
     {
         changes.IsStarved = true;
@@ -307,7 +310,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Of the messages that may be dropped and have no place, only the newest stay.</summary>
+    /// <summary>Drops the oldest droppable message that waits for a place, if there are more of them than SendQueue allows.</summary>
     private void DropOldest(ref Changes changes)
     {
         var droppable = _waiting.Where(static waiting => waiting is { MayBeDropped: true, HasPlace: false });
@@ -317,7 +320,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Ends a call that is not among the numbered ones any more.</summary>
+    /// <summary>Ends a call that waits for room, or that was already removed from the call ring.</summary>
     private void End(PendingCall call, in Answer answer, ref Changes changes)
     {
         var hadPlace = true;
@@ -357,7 +360,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
 
     private LaneSend TakeUnused()
     {
-        // Only one thread takes at a time, because it holds the lock. So the first one cannot be replaced by itself meanwhile.
+        // Only one thread takes at a time, because it holds the lock. So the first item cannot be taken and returned meanwhile (the ABA problem).
         while (Volatile.Read(ref _unused) is { } first)
         {
             if (Interlocked.CompareExchange(ref _unused, first.Next, first) == first)

@@ -9,8 +9,8 @@ namespace Gossip.Messaging;
 internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters, AnswersUnderWay answering, MessagingOptions options)
 {
     /// <summary>
-    /// The number of nodes outside the view: clients, and members that left or are not seen yet. Beyond it, an eighth of them is forgotten, beginning with
-    /// the one that was quiet for the longest time. A frame that it repeats later could be handled again.
+    /// The limit for nodes outside the view whose lanes are kept: clients, and members that left or are not seen yet. At the limit, up to an eighth of
+    /// them are forgotten, the longest idle first. A frame that a forgotten node repeats could be handled again.
     /// </summary>
     private const int MaxStrangers = 8192;
 
@@ -38,7 +38,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     /// <summary>The time since the table was created. It never goes back.</summary>
     public TimeSpan Now => host.TimeProvider.GetElapsedTime(_origin);
 
-    /// <summary>The number of messages that this node accepts from each other node before their handlers end.</summary>
+    /// <summary>The largest number of unfinished messages that each other node may have at this node.</summary>
     public int Room => Math.Max(options.HandlerQueue, LanePeer.LeastRoom);
 
     /// <summary>The number of messages to one node that can wait for a place and may be dropped for newer ones.</summary>
@@ -128,12 +128,17 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     {
         lock (_gate)
         {
-            return IsIdle ? Task.CompletedTask : (_idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            // ReturnPlaces takes no lock. With the fence, it sees the source, or this thread sees its places.
+            var idle = _idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Interlocked.MemoryBarrier();
+            SignalWhenIdle();
+            return idle.Task;
         }
     }
 
     /// <summary>
-    /// Completes when the reading threads have left the handlers that they run now. It takes their locks once, so that packets need not be counted.
+    /// Completes when the reading threads have left the handlers that they run now. It takes each peer's reader lock once, which avoids counting the
+    /// packets in progress.
     /// </summary>
     public Task WhenRead() => Task.Run(() =>
     {
@@ -178,7 +183,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     /// <summary>Counts a call among the unfinished ones. Returns false when there are too many.</summary>
     public bool TryTakePlace()
     {
-        // The number is never too low, not even for a moment. Otherwise a place that is returned in that moment would not wake a waiting peer.
+        // The count of free places must never be negative, even briefly. A place that is returned at that moment would not wake a waiting peer.
         for (var places = Volatile.Read(ref _places); places > 0;)
         {
             var found = Interlocked.CompareExchange(ref _places, places - 1, places);
@@ -193,7 +198,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
         return false;
     }
 
-    /// <summary>Remembers a node with calls that wait for a place. Its lock may be held.</summary>
+    /// <summary>Remembers a node with calls that wait for a place. The caller may hold that peer's lock.</summary>
     public void AddStarved(LanePeer peer) => _starved.Enqueue(peer);
 
     /// <summary>Frees the places of calls that have ended, and starts others. Called without a lock.</summary>
@@ -204,7 +209,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
         {
             if (Interlocked.Exchange(ref _serving, 1) != 0)
             {
-                return; // that thread looks once more when it is done
+                return; // another thread serves the waiting peers, and checks again when it is done
             }
 
             while (Volatile.Read(ref _places) > 0 && _starved.TryDequeue(out var peer))
@@ -212,7 +217,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
                 peer.StartWaiting();
             }
 
-            Volatile.Write(ref _serving, 0);
+            Interlocked.Exchange(ref _serving, 0); // a full fence, so that the next check sees what other threads left to this one
         }
 
         if (Volatile.Read(ref _idle) is not null)

@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// The sending side of a lane: messages and answers to one process start of a node, in one order. Each frame is kept until the other node has it, and
-/// sent again when it was lost. Without sockets, clocks and tasks; guarded by its owner.
+/// sent again when it was lost. It uses no sockets, timers or tasks. The owner must lock.
 /// </summary>
 /// <remarks>
 /// As in QUIC (RFC 9002 §3) each transmission has a number of its own, the stamp. An acknowledgement names the highest stamp that arrived. A
@@ -13,12 +13,12 @@ namespace Gossip.Messaging;
 /// <param name="id">The number of the lane. That of a later lane to the same node is higher.</param>
 internal sealed class OutgoingLane(ulong id)
 {
-    /// <summary>The size of a frame that several messages share. It makes the cost of a frame negligible, and is written and read soon.</summary>
+    /// <summary>The largest frame that several messages share, in bytes. Such a frame has negligible overhead, and is still written and read quickly.</summary>
     public const int SharedFrameSize = (32 * 1024) - LaneFrame.HeaderRoom;
 
     private const int SmallestFrameSize = 1024;
 
-    /// <summary>The number of bytes that are sent without an acknowledgement. A fast connection needs less, and the queue of a slow one holds more.</summary>
+    /// <summary>The limit for sent, unacknowledged bytes. It is enough to keep a fast connection busy, and fits the send queue of a slow one.</summary>
     private const int MaxUnderWay = 4 << 20;
 
     private readonly List<LaneFrame> _frames = []; // those that the other node does not have
@@ -26,7 +26,7 @@ internal sealed class OutgoingLane(ulong id)
     private ulong _lastNumber;
     private ulong _lastStamp;
     private ulong _lastCall;
-    private ulong _rewound; // stamps up to this one are over
+    private ulong _rewound; // the last stamp before the latest rewind; failures up to this stamp cause no further rewind
     private int _underWay;
     private int _lastSize = SmallestFrameSize;
 
@@ -116,10 +116,10 @@ internal sealed class OutgoingLane(ulong id)
     }
 
     /// <summary>Removes the frames that the other node has, and sends the rest again if something before the highest stamp is missing.</summary>
-    /// <param name="upTo">The last frame that the other node has with all before it.</param>
+    /// <param name="upTo">The number up to which the other node has all frames.</param>
     /// <param name="seen">The highest stamp that arrived there.</param>
     /// <param name="isMissing">Whether a frame was lost.</param>
-    /// <returns>Whether the other node has more than before.</returns>
+    /// <returns>Whether any frame was newly acknowledged.</returns>
     public bool OnAcknowledged(ulong upTo, ulong seen, out bool isMissing)
     {
         var count = 0;
@@ -141,7 +141,7 @@ internal sealed class OutgoingLane(ulong id)
         return count > 0;
     }
 
-    /// <summary>A transmission did not reach the network. Returns false when that is known already.</summary>
+    /// <summary>Rewinds after a transmission did not reach the network. Returns false when the lane was already rewound since that transmission.</summary>
     public bool OnFailure(ulong stamp)
     {
         if (_frames.Find(frame => frame.Stamp == stamp) is { } frame && frame.Failures < frame.Attempts)
@@ -184,7 +184,7 @@ internal sealed class OutgoingLane(ulong id)
     public ulong FirstRefused(ulong refused) =>
         _frames.Exists(frame => frame.Number == refused && frame.Attempts - frame.Failures <= 1) ? refused : ulong.MaxValue;
 
-    /// <summary>Continues with another number, because the other node has forgotten this lane. What it may have handled is removed.</summary>
+    /// <summary>Continues under a new lane number, because the other node has forgotten this lane. Frames that it may have handled are removed.</summary>
     /// <param name="next">The number of the new lane.</param>
     /// <param name="refused">The frame that the other node refused; 0 for none.</param>
     /// <returns>The number of messages that are left.</returns>
@@ -220,13 +220,13 @@ internal sealed class OutgoingLane(ulong id)
         Rewind();
     }
 
-    /// <summary>Has everything that is under way sent again.</summary>
+    /// <summary>Marks all unacknowledged frames as unsent, so that they are sent again.</summary>
     public void Rewind() => (_sent, _underWay, _rewound) = (0, 0, _lastStamp);
 
     private LaneFrame Open(int size)
     {
         if (_frames.Count > _sent && _frames[^1] is { Attempts: 0 } last && last.Free.Length >= size && last.Size + size <= SharedFrameSize
-            && (last.Calls == 0 || last.FirstCall + (ulong)last.Calls == _lastCall + 1)) // after a restart, calls behind those of the frame may be missing
+            && (last.Calls == 0 || last.FirstCall + (ulong)last.Calls == _lastCall + 1)) // Restart may have removed the calls after this frame
         {
             return last;
         }

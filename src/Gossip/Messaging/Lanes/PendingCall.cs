@@ -15,7 +15,7 @@ internal abstract class PendingCall
     /// <summary>The end of the timeout on the lane's clock.</summary>
     public TimeSpan Deadline { get; set; }
 
-    /// <summary>Whether the call fails after some vain attempts, because its sender has another target.</summary>
+    /// <summary>Whether the call fails after a few failed attempts to connect, because its sender has another target.</summary>
     public bool EndsEarly { get; protected set; }
 
     /// <summary>Whether it is a request of the library, which the metrics for users' messages leave out.</summary>
@@ -39,20 +39,6 @@ internal sealed record WaitingCall(PendingCall Call, LaneMessage Message, bool M
 {
     /// <summary>Whether the call counts among the unfinished ones, which <see cref="MessagingOptions.MaxPending"/> limits.</summary>
     public bool HasPlace { get; set; }
-}
-
-/// <summary>A request that waits for its reply.</summary>
-internal sealed class LaneRequest : PendingCall
-{
-    private readonly TaskCompletionSource<Answer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    public LaneRequest(TimeSpan timeout) => Timeout = timeout;
-
-    public override MessageMode Mode => MessageMode.Request;
-
-    public Task<Answer> Completion => _answer.Task;
-
-    public override void End(in Answer answer) => _answer.TrySetResult(answer);
 }
 
 /// <summary>A reliable message, and the source of the task that its sender awaits.</summary>
@@ -84,7 +70,7 @@ internal sealed class LaneSend(LanePeer peer, bool isReusable) : PendingCall, IV
             Interlocked.MemoryBarrier();
             if (_result.GetStatus(_result.Version) != ValueTaskSourceStatus.Pending)
             {
-                _cancellation.Unregister(); // the call ended before it could know of the registration
+                _cancellation.Unregister(); // the call may have ended before the registration was stored, so End may have missed it
             }
         }
 

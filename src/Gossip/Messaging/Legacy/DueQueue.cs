@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Schedules the next check of each pending delivery, with one timer for the earliest. Most deliveries use the same interval and end long before it
-/// is over. They are in a linked list, from which each is removed at once. The others are in a heap. An entry there stays when its delivery is
+/// is over. They are in a linked list, and each is removed as soon as it ends. The others are in a heap. An entry there stays when its delivery is
 /// rescheduled or ends, and is skipped when it becomes due. Guarded by the lock of the caller.
 /// </summary>
 /// <param name="timeProvider">The clock.</param>

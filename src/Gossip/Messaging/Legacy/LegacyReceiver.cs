@@ -33,7 +33,7 @@ internal sealed class LegacyReceiver(
 
                 if (address.Target == host.Self)
                 {
-                    invocation.OnCancel(origin.Sender, address.Sequence);
+                    invocation.Requests.Cancel(new RequestKey(origin.Sender, address.Sequence, IsInLane: false));
                 }
 
                 return true;

@@ -1,6 +1,6 @@
 namespace Gossip.Messaging;
 
-/// <summary>Sends reliable messages and requests to nodes of version 0.1.</summary>
+/// <summary>Sends reliable messages and requests without a lane: to nodes of version 0.1, and to clients that have not used a lane yet.</summary>
 internal sealed class LegacySender(PendingDeliveries pending, EnvelopeTransmitter transmitter)
 {
     public ValueTask<SendResult> SendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
@@ -10,13 +10,14 @@ internal sealed class LegacySender(PendingDeliveries pending, EnvelopeTransmitte
         return send.WaitAsync(pending, cancellationToken);
     }
 
-    public async Task<Answer> RequestAsync(Target.Recipient to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isOfLibrary, CancellationToken cancellationToken)
+    public async ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
+        Target.Recipient to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isOfLibrary, CancellationToken cancellationToken)
     {
         var request = new PendingRequest(to.Instance, body, timeout) { IsOfLibrary = isOfLibrary };
         pending.Begin(request, QueueFullMode.Fail);
         try
         {
-            return await request.Completion.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return (to.Instance, await request.Completion.WaitAsync(cancellationToken).ConfigureAwait(false));
         }
         catch (OperationCanceledException)
         {

@@ -56,7 +56,7 @@ internal sealed partial class PendingDeliveries
         Transmit();
         foreach (var delivery in ended)
         {
-            delivery.Tell(OutcomeOf(delivery, fields, answer)); // after the lock was released, because senders wait for it
+            delivery.Tell(OutcomeOf(delivery, fields, answer)); // after the lock was released, because sending threads wait for the lock
         }
     }
 

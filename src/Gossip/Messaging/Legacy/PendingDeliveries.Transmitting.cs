@@ -5,8 +5,8 @@ namespace Gossip.Messaging;
 
 /// <content>Transmissions.</content>
 /// <remarks>
-/// Messages never wait for a batch to fill. Nagle's algorithm, with receipts that wait while handlers are busy, was tried: a sixth more small messages
-/// arrived per second. But behind a slow handler, others waited for a timer, up to a hundred times as long.
+/// Messages never wait for a batch to fill. Nagle's algorithm was measured, with receipts delayed while handlers are busy. It raised the throughput of
+/// small messages by a sixth. But messages behind a slow handler waited for a timer, and took up to a hundred times as long.
 /// </remarks>
 internal sealed partial class PendingDeliveries
 {

@@ -45,7 +45,7 @@ internal sealed partial class PendingDeliveries
         }
     }
 
-    /// <summary>The number of process starts that have sequence numbers of their own.</summary>
+    /// <summary>The number of targets for which this node keeps sequence numbers.</summary>
     public int KnownPeers
     {
         get
@@ -62,7 +62,7 @@ internal sealed partial class PendingDeliveries
         view.Find(target.Id) is { } member && (!member.IsPresent || member.Instance != target);
 
     /// <summary>
-    /// Gives a best-effort message its number, and gets the result for the case that this is its only target and it is sent. Returns false when a
+    /// Gives a best-effort message its number. Also gets the cached result of a successful send to this target alone. Returns false when a
     /// later process start of the target is known.
     /// </summary>
     public bool TryNumber(NodeInstance target, DeliveryLane lane, out ulong sequence, [NotNullWhen(true)] out SendResult? sent)

@@ -8,7 +8,7 @@ public delegate ValueTask<MessagePayload> MessageNext(MessageContext context, Ca
 
 /// <summary>
 /// Runs before the handler of each received message or request. It can inspect the message, refuse it with an exception, change the reply, or skip
-/// <paramref name="next"/>. The sender gets an exception like one from the handler.
+/// <paramref name="next"/>. An exception is reported to the sender as if the handler had thrown it.
 /// </summary>
 /// <param name="context">The message or request.</param>
 /// <param name="next">The next middleware, or the handler.</param>

@@ -77,7 +77,8 @@ public delegate ValueTask<OutboundResult> OutboundNext(OutboundMessage message, 
 /// call <paramref name="next"/> several times, or throw an exception to the caller.
 /// </summary>
 /// <remarks>
-/// It runs once for each member of <see cref="GossipMessaging.RequestEachAsync(Target, int, MessagePayload, RequestOptions?, CancellationToken)"/>.
+/// It runs once for each member that is asked by
+/// <see cref="GossipMessaging.RequestEachAsync(Target, int, MessagePayload, RequestOptions?, CancellationToken)"/>.
 /// </remarks>
 /// <param name="message">The message or request.</param>
 /// <param name="next">The next middleware, or the sending.</param>

@@ -67,6 +67,8 @@ internal ref struct AnswerFields
     // Field 12 belongs to the address.
     private const int CountField = 13;
 
+    private const int MaxFixedSize = 48; // all numbers after the address, and the key and length of the payload
+
     private DeliveryAddress _address;
     private int _outcome;
     private ReadOnlySpan<byte> _error;
@@ -166,7 +168,8 @@ internal ref struct AnswerFields
     }
 
     public static int SizeBound(in Answer answer) =>
-        DataPacket.MaxFraming + answer.Reply.Size + MessageLimits.MaxErrorBytes + MessageLimits.MaxErrorTypeBytes + DeliveryAddress.MaxSize;
+        DataPacket.MaxFraming + DeliveryAddress.MaxSize + MaxFixedSize + answer.Reply.Size
+        + (answer is { Error: null, ErrorType: null } ? 0 : MessageLimits.MaxErrorBytes + MessageLimits.MaxErrorTypeBytes);
 
     public static void Write(ref WireWriter writer, MessageKind kind, in DeliveryAddress address, in Answer answer, int count)
     {

@@ -116,7 +116,7 @@ internal ref struct Envelope
         }
     }
 
-    /// <summary>Writes the length and the fields of a message in a lane. It leaves out the defaults and what the header of the frame says.</summary>
+    /// <summary>Writes the length and the fields of a message in a lane. It omits default values, and values that the frame's header contains.</summary>
     public static void WriteInLane(ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout)
     {
         var milliseconds = timeout == MessageLimits.DefaultTimeout ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds);

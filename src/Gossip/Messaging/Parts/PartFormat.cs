@@ -3,7 +3,8 @@ using System.Buffers.Binary;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The payload of a request that carries one part of a large message: its list (8 bytes), its index (4 bytes), little-endian, then its bytes.
+/// The payload of a request that carries one part of a large message: the id of the part list (8 bytes), the part's index (4 bytes), then the part's
+/// bytes. Both numbers are little-endian.
 /// </summary>
 internal static class PartFormat
 {

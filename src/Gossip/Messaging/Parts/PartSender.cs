@@ -11,7 +11,7 @@ internal delegate Task<(NodeInstance Target, Answer Answer)> EngineRequest(
 internal sealed class PartSender(EngineRequest request, TimeProvider time)
 {
     /// <summary>
-    /// The number of parts that are sent to a target at the same time. It keeps a fast network busy, and leaves room for other messages.
+    /// The largest number of a message's parts that are sent to a target at the same time. It keeps a fast network busy, and leaves room for other messages.
     /// </summary>
     private const int AtOnce = 4;
 

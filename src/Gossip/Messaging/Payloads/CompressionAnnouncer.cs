@@ -35,7 +35,11 @@ internal sealed class CompressionAnnouncer(IMessagingHost host, PayloadCompressi
         }
         catch (Exception e)
         {
-            host.Logger.CompressionUntold(e); // until then, others use a compression that every node has
+            host.Logger.CompressionUntold(e); // without the announcement, other nodes use Brotli or no compression
+            lock (_gate)
+            {
+                _announced = default; // the next view tries again
+            }
         }
     }
 }

@@ -11,7 +11,8 @@ namespace Gossip;
 /// <summary>Maps .NET types to message type numbers and codecs. All nodes of a cluster must use the same numbers. Thread-safe.</summary>
 /// <remarks>
 /// Registered types are written as MessagePack unless another codec is chosen. A node reads messages of every codec that it knows.
-/// <see cref="string"/>, byte arrays, <see cref="ReadOnlyMemory{T}"/> of bytes and <see cref="JsonElement"/> need no registration.
+/// <see cref="string"/>, byte arrays, <see cref="ReadOnlyMemory{T}"/> of bytes and <see cref="JsonElement"/> need no contract or codec, and can be read
+/// without registration.
 /// </remarks>
 public sealed class MessageTypeRegistry
 {
@@ -182,7 +183,7 @@ public sealed class MessageTypeRegistry
             : payload.Read(codec, (JsonTypeInfo<T>?)contract);
     }
 
-    /// <summary>Reads a value from a packet, whose memory is used again. A structure without references needs no copy that lasts.</summary>
+    /// <summary>Reads a value from a packet whose memory is reused. A struct without references cannot refer to the bytes, so a pooled copy suffices.</summary>
     internal T Decode<T>(PayloadKind kind, ReadOnlySpan<byte> source)
     {
         if (RuntimeHelpers.IsReferenceOrContainsReferences<T>())

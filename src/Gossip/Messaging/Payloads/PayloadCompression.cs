@@ -19,7 +19,7 @@ internal sealed class PayloadCompression
 
     private const int SizeBytes = sizeof(int);
 
-    /// <summary>The smallest saving, as a fraction of the payload. Less is not worth the decompression.</summary>
+    /// <summary>The divisor for the smallest saving: compression must save an eighth of the payload. Less is not worth the decompression.</summary>
     private const int LeastSaving = 8;
 
     private readonly ImmutableArray<IPayloadCompressor> _preferred;

@@ -1,7 +1,7 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Counts the outboxes that are sending answers, so that a stopping node can wait for the last one. Thread-safe.
+/// Counts the outboxes and lanes that are sending, so that a stopping node can wait for the last one. Thread-safe.
 /// </summary>
 internal sealed class AnswersUnderWay
 {
@@ -29,7 +29,7 @@ internal sealed class AnswersUnderWay
         }
     }
 
-    /// <summary>Completes when no outbox is sending.</summary>
+    /// <summary>Completes when no outbox or lane is sending.</summary>
     public Task WhenIdle()
     {
         lock (_gate)

@@ -25,8 +25,8 @@ internal sealed class MessageIntake(
     /// <summary>Passes a message to its dispatcher. Returns false when the message is finished without a handler.</summary>
     /// <param name="origin">The sender, and the way for the answer.</param>
     /// <param name="envelope">The message.</param>
-    /// <param name="sender">The sender as an object, if it exists already.</param>
-    /// <param name="order">The order of the sender's messages, if they can arrive in another one.</param>
+    /// <param name="sender">The boxed sender for reuse as an ordering key, or null.</param>
+    /// <param name="order">Restores the order of the sender's messages if they can arrive out of order; otherwise null.</param>
     public bool TryAccept(in MessageOrigin origin, in Envelope envelope, object? sender = null, ArrivalOrder? order = null)
     {
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
@@ -64,7 +64,9 @@ internal sealed class MessageIntake(
             Headers = envelope.ReadHeaders(),
             Payload = payload,
         };
-        var cancellation = envelope.Mode == MessageMode.Request ? invocation.OpenRequest(origin.Sender, context.Id, envelope.Timeout) : null;
+        var cancellation = envelope.Mode == MessageMode.Request
+            ? invocation.Requests.Open(new RequestKey(origin.Sender, context.Id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
+            : null;
         var message = new InboundMessage(handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, isAnswered ? origin.Answers : null, cancellation, sender, order)
         {
             Oldest = envelope.Address.Oldest,
@@ -94,9 +96,9 @@ internal sealed class MessageIntake(
         : null;
 
     /// <summary>Cancels the handler of a request whose sender no longer waits.</summary>
-    public void OnCancel(NodeInstance sender, ulong sequence) => invocation.OnCancel(sender, sequence);
+    public void OnCancel(NodeInstance sender, ulong sequence) => invocation.Requests.Cancel(new RequestKey(sender, sequence, IsInLane: true));
 
-    /// <summary>Reads an answer to a message of this node. Parts of a large reply arrived before.</summary>
+    /// <summary>Reads an answer to a message of this node. A large reply is combined with its parts, which arrived earlier.</summary>
     public Answer ToAnswer(Wire.MessageKind kind, in AnswerFields fields, NodeInstance from) => fields.ToAnswer(kind, from, parts, formats);
 
     public void OnMalformed(Wire.MessageKind kind, NodeInstance sender)
@@ -106,7 +108,8 @@ internal sealed class MessageIntake(
     }
 
     /// <summary>
-    /// Gets the reason of a refusal, with the limit that was reached. For parts of large messages it is one word, which their senders compare.
+    /// Gets the reason of a refusal, with the limit that was reached. For the library's own requests it is only "overloaded", because senders of parts
+    /// retry on exactly that text.
     /// </summary>
     private string Overload(HandlerDispatcher places, HandlerEntry handler, int size) =>
         places == engineDispatcher ? Refusal.Overloaded : places.Obstacle(handler, size) ?? Refusal.Overloaded;

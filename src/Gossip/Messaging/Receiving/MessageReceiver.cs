@@ -4,8 +4,8 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Reads received packets. Messages in lanes and those of version 0.1 go to a part of their own. Best-effort messages are checked for duplicates here.
-/// It runs on the reading threads. So it never blocks, and no packet makes it throw.
+/// Reads received packets. Messages in lanes go to the lane table, and those of version 0.1 to the legacy receiver. Best-effort messages are checked for
+/// duplicates here. It runs on the reading threads. So it never blocks, and no packet makes it throw.
 /// </summary>
 internal sealed class MessageReceiver(IMessagingHost host, LaneTable lanes, LegacyReceiver legacy, DeliveryWindows windows, MessageIntake intake, MessagingCounters counters)
 {
@@ -84,8 +84,8 @@ internal sealed class MessageReceiver(IMessagingHost host, LaneTable lanes, Lega
 
     /// <summary>
     /// Accepts a best-effort message once. A broadcast is for all members, and may arrive after its sender left. Other messages are between two process
-    /// starts. Those of unknown senders are dropped, because strangers must not fill the windows. Clients are unknown to the view, but have a
-    /// connection.
+    /// starts. Datagrams and broadcasts of senders outside the view are dropped, so that they cannot fill the delivery windows. Messages on a connection
+    /// are accepted, because clients are in no view.
     /// </summary>
     private void Accept(in MessageOrigin origin, in Envelope envelope, DeliveryLane lane)
     {

@@ -17,15 +17,16 @@ internal delegate void LostPacket(ReadOnlySpan<byte> packet);
 /// </summary>
 internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCounters counters, RelayedPacket arrived, LostPacket lost)
 {
-    /// <summary>The number of remembered ways. A forgotten way is found again.</summary>
+    /// <summary>The maximum number of targets whose relaying member is remembered. A forgotten route is discovered again.</summary>
     private const int MaxRemembered = 1024;
 
     private readonly RelayBudget _budget = new(bytesPerSecond, host.TimeProvider);
-    private readonly ConcurrentDictionary<NodeId, NodeId> _proven = new(); // the member through which a packet from the key arrived last
+    private readonly ConcurrentDictionary<NodeId, NodeId> _proven = new(); // for each node, the member that last relayed a packet from it
     private int _turn;
 
     /// <summary>
-    /// Asks another member to relay a packet that could not be sent. Returns false when there is none, or when the packet is not worth it.
+    /// Asks another member to relay a packet that could not be sent. Returns false when there is none, when relaying is off, or when the packet is best
+    /// effort or its target is not a present member.
     /// </summary>
     public bool TryAsk(ReadOnlySpan<byte> packet)
     {
@@ -37,7 +38,7 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
         return TrySend(member, MessageKind.Relay, target, packet);
     }
 
-    /// <summary>Handles a received relay packet. Its content is not trusted beyond the membership of its sender.</summary>
+    /// <summary>Handles a received relay packet. Its sender must be a member, and its content is still untrusted.</summary>
     public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
         if (connection is null || !IsPresent(header.Sender) || !RelayFrame.TryRead(packet, out var kind, out var frame) || frame.Header.ClusterHash != host.ClusterHash)

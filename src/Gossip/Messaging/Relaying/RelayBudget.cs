@@ -3,7 +3,7 @@ namespace Gossip.Messaging;
 /// <summary>Limits the bytes and packets that a member relays in each second.</summary>
 internal sealed class RelayBudget(int bytes, TimeProvider time)
 {
-    /// <summary>The number of packets in a second. More small packets would cost more than their size suggests.</summary>
+    /// <summary>The maximum number of packets in a second. More small packets would cost more than their size suggests.</summary>
     private const int MaxPackets = 4096;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);

@@ -23,7 +23,7 @@ internal ref struct RelayFrame
     /// <summary>The header of the inner packet, which names its original sender.</summary>
     public PacketHeader Header { get; private set; }
 
-    /// <summary>Whether a packet is a relay packet, which one byte shows.</summary>
+    /// <summary>Whether a packet is a relay packet, judging by the kind of its first message.</summary>
     public static bool IsIn(ReadOnlySpan<byte> packet)
     {
         var reader = new WireReader(packet[PacketHeader.Size..]);

@@ -15,7 +15,9 @@ internal sealed class EnvelopeTransmitter(IMessagingHost host)
     /// <summary>The largest size of a packet with one message.</summary>
     public static int Size(int bodySize) => DataPacket.MaxFraming + DeliveryAddress.MaxSize + bodySize;
 
-    /// <summary>Whether a message travels as a datagram. It is decided before the message is numbered, because each way has its own numbers.</summary>
+    /// <summary>
+    /// Whether a message travels as a datagram. It is decided before the message is numbered, because datagrams and frames are numbered separately.
+    /// </summary>
     public bool FitsDatagram(ClusterMember? to, int bodySize) =>
         to is not null && !host.Transport.StreamOnly && !to.TcpOnly && Size(bodySize) <= host.MaxDatagramSize;
 

@@ -30,7 +30,7 @@ internal sealed class MessageSender(
                     : SendReliablyAsync(target.OnlyNode, type, payload, options, cancellationToken);
             }
 
-            // Such a message is usually finished when it was passed to the network. Nothing outlives the call, so nothing is allocated.
+            // A best-effort send usually completes as soon as the message is passed to the network. Nothing outlives the call, so nothing is allocated.
             MessageLimits.Check(payload, options.Headers, options.Timeout);
             return bestEffort.SendAsync(target.OnlyNode, type, payload, options, cancellationToken);
         }
@@ -68,12 +68,12 @@ internal sealed class MessageSender(
     }
 
     /// <summary>Sends a request to one node. Cancellation by the caller is passed on to the remote handler.</summary>
-    public Task<(NodeInstance Target, Answer Answer)> RequestAsync(
+    public ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken) => GossipTracing.HasListeners
         ? RequestTracedAsync(to, type, payload, options, cancellationToken)
         : RequestOneAsync(to, type, payload, options, cancellationToken);
 
-    private async Task<(NodeInstance Target, Answer Answer)> RequestTracedAsync(
+    private async ValueTask<(NodeInstance Target, Answer Answer)> RequestTracedAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
         using var activity = GossipTracing.StartSend("gossip.request", type, ActivityKind.Client);
@@ -90,7 +90,7 @@ internal sealed class MessageSender(
         }
     }
 
-    private async Task<(NodeInstance Target, Answer Answer)> RequestOneAsync(
+    private ValueTask<(NodeInstance Target, Answer Answer)> RequestOneAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
@@ -98,16 +98,24 @@ internal sealed class MessageSender(
         var view = host.View;
         if (to == view.Local.Id)
         {
-            return (view.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself"));
+            return new((view.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
         }
 
         var recipient = Target.Recipient.Of(view, to).OrClient(host.Clients);
         if (recipient.Refusal is { } obstacle)
         {
-            return (recipient.Instance, obstacle);
+            return new((recipient.Instance, obstacle));
         }
 
         var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
+        return PartSender.IsLarge(content)
+            ? RequestLargeAsync(recipient, type, content, options, cancellationToken)
+            : RequestAsync(recipient, type, Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default), options.Timeout, cancellationToken);
+    }
+
+    private async ValueTask<(NodeInstance Target, Answer Answer)> RequestLargeAsync(
+        Target.Recipient recipient, int type, MessagePayload content, RequestOptions options, CancellationToken cancellationToken)
+    {
         var ahead = await SendAheadAsync(recipient.Instance, parts.Cut(content), content, options.Timeout, cancellationToken).ConfigureAwait(false);
         if (ahead.Obstacle is { } missing)
         {
@@ -115,24 +123,16 @@ internal sealed class MessageSender(
         }
 
         var message = Encode(MessageMode.Request, type, content, options.Headers, ahead.TimeLeft, ahead.Parts);
-        var isOfLibrary = type < MessageTypeNumber.FirstLibrary;
-        return (recipient.Instance, lanes.Find(recipient) is { } peer
-            ? await RequestAsync(peer, message, new LaneRequest(ahead.TimeLeft) { IsOfLibrary = isOfLibrary }, cancellationToken).ConfigureAwait(false)
-            : await legacy.RequestAsync(recipient, message.Keep(host.TimeProvider.GetUtcNow()).Encoded, ahead.TimeLeft, isOfLibrary, cancellationToken).ConfigureAwait(false));
+        return await RequestAsync(recipient, type, message, ahead.TimeLeft, cancellationToken).ConfigureAwait(false);
     }
 
-    private static async Task<Answer> RequestAsync(LanePeer peer, LaneMessage message, LaneRequest request, CancellationToken cancellationToken)
+    private ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
+        in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        peer.Request(message, request);
-        try
-        {
-            return await request.Completion.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            peer.GiveUp(request, cancellationToken);
-            throw;
-        }
+        var isOfLibrary = type < MessageTypeNumber.FirstLibrary;
+        return lanes.Find(recipient) is { } peer
+            ? peer.RequestAsync(message, new LaneRequest(timeout) { IsOfLibrary = isOfLibrary }, cancellationToken)
+            : legacy.RequestAsync(recipient, message.Keep(host.TimeProvider.GetUtcNow()).Encoded, timeout, isOfLibrary, cancellationToken);
     }
 
     /// <summary>Sends an idempotent request to one node until it is answered or times out, also over restarts of that node.</summary>
@@ -251,7 +251,7 @@ internal sealed class MessageSender(
     private ReadOnlyMemory<byte> EncodeForAll(MessageMode mode, int type, in MessagePayload payload, SendOptions options, PartList list) =>
         Envelope.EncodeBody(mode, type, PartSender.EndOf(payload, list), host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout, list);
 
-    /// <summary>Prepares a message for one node. Headers are encoded here, because they are the user's code, which must not run with a lock held.</summary>
+    /// <summary>Prepares a message for one node. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
     private LaneMessage Encode(MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList list) =>
         headers is null && list.IsEmpty
             ? new LaneMessage(mode, type, payload, timeout)

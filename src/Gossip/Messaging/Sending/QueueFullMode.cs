@@ -1,8 +1,8 @@
 namespace Gossip;
 
 /// <summary>
-/// The reaction to a full queue. A best-effort message finds it full when too much waits for a connection. A reliable message does so when the node has
-/// <see cref="MessagingOptions.MaxPending"/> unfinished sends.
+/// The reaction to a full queue. For a best-effort message, that is the send queue of the connection. For a reliable message, the queue is full when the
+/// node has <see cref="MessagingOptions.MaxPending"/> unfinished sends.
 /// </summary>
 public enum QueueFullMode
 {

@@ -27,7 +27,7 @@ internal static class RetrySchedule
     public static TimeSpan AfterSilence(int attempts) => Grown(Silence, attempts);
 
     /// <summary>
-    /// Gets the interval for a message of any size. It includes the transmission time, but at most half of the timeout. So there is time for another
+    /// Gets the interval for a message of any size. The added transmission time is capped at half of the timeout. So there is time for another
     /// attempt if the answer was lost.
     /// </summary>
     public static TimeSpan AfterSilence(int attempts, int size, TimeSpan timeout)

@@ -3,8 +3,8 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Sends best-effort messages as datagrams. One that is alone is sent at once, by the thread of its caller. Those that follow it to the same node share a
-/// datagram, until that is full or another thread sends it, some microseconds later.
+/// Sends best-effort messages as datagrams. The first message of a burst is sent at once, by the caller's thread. Further messages to the same node share
+/// a datagram. That datagram is sent when it is full, or by another thread some microseconds later.
 /// </summary>
 internal sealed class SharedDatagram(IMessagingHost host, MessagingCounters counters) : IThreadPoolWorkItem
 {

@@ -125,7 +125,7 @@ public sealed partial class GossipStream
             _hasFailed = true;
             _link.Counters.Aborted.Add();
             var error = new StreamAbortedException(Peer, ending);
-            _received.Writer.Complete(error); // no effect when this direction had ended in order
+            _received.Writer.Complete(error); // no effect when this direction had already ended normally
             StopOutput(error);
             _state.Abort(ending);
             _ = _aborted.CancelAsync().ContinueWith( // asynchronously, because the callbacks are user code; their exceptions are ignored

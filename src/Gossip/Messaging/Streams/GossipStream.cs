@@ -42,8 +42,8 @@ public sealed partial class GossipStream : IDuplexPipe, IAsyncDisposable
 
     /// <summary>
     /// Gets the writer for bytes to the other side. A flush waits while the other side does not read. Complete the writer to end this direction after
-    /// the last byte. Complete it with an exception to end the direction at once; reads of the other side then fail. When the result of a flush is
-    /// completed, the other side reads no more.
+    /// the last byte. Complete it with an exception to end the direction at once; reads of the other side then fail. When a flush returns a result with
+    /// <c>IsCompleted</c> set, the other side has stopped reading.
     /// </summary>
     public PipeWriter Output { get; }
 

@@ -1,8 +1,8 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Calls a function periodically while there are streams. It keeps connections open, which would be closed when they are idle for long, although a
-/// stream can be silent for longer. A node without streams has no timer.
+/// Calls a function periodically while there are streams. It keeps their connections open, because a stream can be silent for longer than a connection's
+/// idle timeout. A node without streams has no timer.
 /// </summary>
 internal sealed class StreamKeepAlive(TimeProvider time, Func<bool> beat)
 {

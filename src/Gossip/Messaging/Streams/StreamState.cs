@@ -66,7 +66,7 @@ internal sealed class StreamState(long limit, int window, bool owesAnswer)
     public bool IsOver =>
         _isClosed || (_hasEnded && _gotEnd && _consumed == _received && !_owesAnswer && _reset is null);
 
-    /// <summary>Whether the next frame is not data. Such frames are small, and the other side waits for them.</summary>
+    /// <summary>Whether the next frame is an answer, a reset, a stop or credit. Such frames are small, and the other side waits for them.</summary>
     public bool IsUrgent => !_isClosed && (_owesAnswer || _reset is not null || _owesStop || OwesCredit);
 
     private bool OwesCredit => !_gotEnd && !_readerIsGone && _consumed + window - _granted >= Math.Max(1, window / CreditPart);

@@ -24,7 +24,7 @@ public sealed class StreamingOptions
     public int MaxStreamsPerPeer { get; set; } = DefaultMaxStreamsPerPeer;
 
     /// <summary>
-    /// Gets or sets the number of bytes that this node accepts of a stream before they are read: 1024 bytes to 64 MiB. A stream carries at most this
+    /// Gets or sets the largest number of received, unread bytes of each stream: 1024 bytes to 64 MiB. A stream carries at most this
     /// many bytes in each round trip. Default: 256 KiB, which allows about 500 MB/s with a round trip of 0.5 ms.
     /// </summary>
     public int Window { get; set; } = DefaultWindow;

@@ -4,8 +4,8 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// A target that chooses one recipient for each message. It ignores recipients that cannot be reached, and chooses a suspected one only when all are
-/// suspected.
+/// A target that chooses one recipient for each message. It ignores recipients that are dead, have left or are not members. It chooses a suspected or
+/// leaving member only when no other is available.
 /// </summary>
 internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 {

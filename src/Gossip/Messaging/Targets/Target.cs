@@ -86,7 +86,7 @@ public abstract class Target
     /// Creates a target that chooses a random one of another target's members for each message. With <see cref="Tag"/>, it spreads work over all
     /// members that can do it.
     /// </summary>
-    /// <remarks>It chooses a suspected member only when all are suspected.</remarks>
+    /// <remarks>It chooses a suspected or leaving member only when no other is available.</remarks>
     /// <param name="among">The members to choose from.</param>
     /// <returns>The target. Without a member, the result of a message is empty.</returns>
     public static Target Random(Target among)

@@ -1,15 +1,15 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Subscribes and forwards publications for clients, which other members do not know. A client renews its subscriptions here. They end when its
-/// connection closes, or when it stops renewing them.
+/// Subscribes on behalf of clients and forwards publications to them, because other members do not know the clients. A client renews its subscriptions
+/// here. They end when its connection closes, or when it stops renewing them.
 /// </summary>
 internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, LocalSubscriptions local, InterestAnnouncer announcer, CancellationToken stopped)
 {
     /// <summary>The time without a renewal after which a client has probably changed to another member.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
 
-    /// <summary>The number of clients for which this member subscribes.</summary>
+    /// <summary>The maximum number of clients for which this member subscribes.</summary>
     public const int MaxClients = 1024;
 
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);

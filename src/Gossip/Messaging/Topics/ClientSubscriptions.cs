@@ -83,7 +83,7 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         await ((Task)AnnounceAsync(Version, EndTimeout, deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>The member that refused last to subscribe, with its reason. Null when another one has subscribed since.</summary>
+    /// <summary>The last member that refused to be the proxy, with its reason. Null when a member has accepted since.</summary>
     public string? Refusal { get; private set; }
 
     /// <summary>Whether a member is the present proxy. An earlier one may still forward publications.</summary>
@@ -107,7 +107,7 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         }
     }
 
-    /// <summary>The version to announce. That of the withdrawal is higher than any before.</summary>
+    /// <summary>The version to announce. At shutdown it is raised by one, so that the withdrawal replaces all earlier versions.</summary>
     private ulong Version => local.Version + (_isEnding ? 1UL : 0UL);
 
     private static TaskCompletionSource NewChange() => new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -208,7 +208,7 @@ public sealed class GossipTopics
     /// <summary>Excludes a handler from <see cref="WhenIdle"/>, because that handler itself awaits it.</summary>
     internal void Exclude(HandlerSlot slot) => _localPublications.Exclude(slot);
 
-    /// <summary>Withdraws the subscriptions of a client before it stops. Members show others by gossip that they leave.</summary>
+    /// <summary>Withdraws the subscriptions of a client before it stops. A member needs no withdrawal, because gossip announces that it leaves.</summary>
     internal Task EndAsync(CancellationToken deadline) => _clientSubscriptions.EndAsync(deadline);
 
     /// <summary>Completes when no handler runs for a publication of this node.</summary>
@@ -326,8 +326,8 @@ public sealed class GossipTopics
     }
 
     /// <summary>
-    /// Announces a withdrawn subscription without throwing. A member that does not learn of it, because the node stops or its metadata is full, gets
-    /// the answer that there is no subscriber.
+    /// Announces a withdrawn subscription without throwing. The announcement can fail because the node stops or its metadata is full. A member that still
+    /// publishes to this node then gets the answer that there is no subscriber.
     /// </summary>
     private async Task PublishQuietlyAsync()
     {

@@ -27,7 +27,7 @@ internal sealed class LocalPublications
     /// <summary>Completes when no handler runs or waits.</summary>
     public Task WhenIdle() => _dispatcher.WhenIdle();
 
-    /// <summary>Delivers a publication. A best-effort one completes as soon as it has a place.</summary>
+    /// <summary>Delivers a publication. A best-effort one completes as soon as it is queued.</summary>
     public async Task<Answer> DeliverAsync(Publication publication, MessageContext message, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var done = new TaskCompletionSource<Answer>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,7 +73,7 @@ internal sealed class LocalPublications
             return;
         }
 
-        if (message.IsAnswered && _host.TimeProvider.GetElapsedTime(message.Arrived) >= message.Timeout)
+        if (message.Mode == MessageMode.Reliable && _host.TimeProvider.GetElapsedTime(message.Arrived) >= message.Timeout)
         {
             work.Done.TrySetResult(Answer.Refused(Refusal.Expired));
             return;

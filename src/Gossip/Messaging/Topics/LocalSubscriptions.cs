@@ -105,7 +105,7 @@ internal sealed class LocalSubscriptions
 
     /// <summary>
     /// Chooses the subscriptions for a publication: all without a queue group, and one for each group that this node was chosen for. If one of these
-    /// groups has no place, no subscription gets the publication, and the publisher tries other nodes.
+    /// groups has no subscription with room on this node, no subscription gets the publication, and the publisher tries other nodes.
     /// </summary>
     /// <param name="publication">The publication, with the queue groups that this node was chosen for.</param>
     /// <param name="chosen">The chosen subscriptions, each with a reserved place.</param>

@@ -60,7 +60,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
             size);
     }
 
-    /// <summary>Parses any bytes. Of the chosen nodes, it keeps only the entries of one node. The payload refers to the source.</summary>
+    /// <summary>Parses any bytes. It keeps only the queue groups for which <paramref name="self"/> was chosen. The payload refers to the source.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication)
     {
         publication = default;

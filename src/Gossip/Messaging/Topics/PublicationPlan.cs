@@ -1,14 +1,14 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The nodes for a publication: every node with a subscription of its own, and for each queue group its nodes in the order in which they are tried.
+/// The nodes for a publication: every node with a subscription outside queue groups, and for each queue group its nodes in the order in which they are tried.
 /// Living members precede suspected ones.
 /// </summary>
 internal sealed class PublicationPlan
 {
     private PublicationPlan(SortedSet<NodeInstance> own, List<(string, Queue<NodeInstance>)> groups) => (Own, Groups) = (own, groups);
 
-    /// <summary>The nodes with subscriptions of their own.</summary>
+    /// <summary>The nodes with subscriptions outside queue groups.</summary>
     public IReadOnlyCollection<NodeInstance> Own { get; }
 
     /// <summary>The queue groups, each with its nodes in the order in which they are tried.</summary>

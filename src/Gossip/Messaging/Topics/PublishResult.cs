@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Gossip;
 
-/// <summary>The outcome of a publication at one subscriber: a node with subscriptions of its own, or the chosen node of a queue group.</summary>
+/// <summary>The outcome of a publication at one subscriber: a node with subscriptions outside queue groups, or the chosen node of a queue group.</summary>
 /// <param name="Target">The node.</param>
 /// <param name="QueueGroup">The queue group, or null.</param>
 /// <param name="Outcome">The outcome. With several subscriptions on one node, it is a success only if all of them handled the publication.</param>
@@ -18,7 +18,7 @@ public sealed class PublishResult
 {
     internal PublishResult(ImmutableArray<PublishedTarget> targets) => Targets = targets;
 
-    /// <summary>The outcomes: first one for each node with subscriptions of its own, ordered by identity, then one for each queue group.</summary>
+    /// <summary>The outcomes: first one for each node with subscriptions outside queue groups, ordered by identity, then one for each queue group.</summary>
     public ImmutableArray<PublishedTarget> Targets { get; }
 
     /// <summary>Whether the topic has no subscribers.</summary>

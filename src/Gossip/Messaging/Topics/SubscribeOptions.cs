@@ -18,7 +18,7 @@ public sealed record SubscribeOptions
     public TimeSpan Timeout { get; init; } = MessageLimits.DefaultTimeout;
 
     /// <summary>
-    /// The number of publications that a <see cref="TopicInbox"/> holds, from 1 to 65 536. Their payloads have at most
+    /// The largest number of publications that a <see cref="TopicInbox"/> holds, from 1 to 65 536. The total size of their payloads is limited by
     /// <see cref="MessagingOptions.HandlerBytes"/>. Default: 256.
     /// </summary>
     public int InboxCapacity { get; init; } = TopicLimits.DefaultInboxCapacity;

@@ -32,7 +32,7 @@ internal sealed class TopicDelivery(
     /// <param name="publication">The publication, with the queue groups that this node was chosen for.</param>
     /// <param name="message">The message that contained it.</param>
     /// <param name="cancellationToken">The token for the handlers.</param>
-    /// <returns>Handled if all subscriptions handled it. Refused or without a handler if none got it. Otherwise failed.</returns>
+    /// <returns>Handled if all subscriptions handled it. Refused or NoHandler if none got it. Otherwise Failed.</returns>
     public async ValueTask<Answer> DeliverAsync(Publication publication, MessageContext message, CancellationToken cancellationToken)
     {
         if (local.Choose(publication, out var chosen, out var full) is { } obstacle)

@@ -30,7 +30,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
 
     /// <summary>
     /// Returns the publications as they arrive. The sequence ends when the inbox is disposed or the node stops, after the publications that are
-    /// already in it. Several readers share them.
+    /// already in it. With several readers, each publication goes to only one of them.
     /// </summary>
     /// <param name="cancellationToken">Ends the enumeration, but not the subscription.</param>
     /// <returns>The publications.</returns>

@@ -29,7 +29,7 @@ internal ref struct StreamAnswer
 
     public readonly StreamVerdict Verdict => (StreamVerdict)_verdict;
 
-    /// <summary>The number of bytes that the accepting side receives before it grants more.</summary>
+    /// <summary>The initial credit: the number of bytes that the opening side may send before it is granted more.</summary>
     public readonly int Window => _window;
 
     public readonly string Reason => UntrustedText.Clean(System.Text.Encoding.UTF8.GetString(_reason));

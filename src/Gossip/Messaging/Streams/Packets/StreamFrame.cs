@@ -35,7 +35,7 @@ internal ref struct StreamFrame
 
     public readonly ReadOnlySpan<byte> Payload => _payload;
 
-    /// <summary>The reason for an early end; null for an end in order.</summary>
+    /// <summary>The reason for an early end; null for a normal end.</summary>
     public readonly StreamEnd? Ending => _reason == 0 ? null : Gossip.Messaging.StreamEnd.FromWire(_reason, _text);
 
     public static bool TryRead(ReadOnlySpan<byte> source, out StreamFrame frame)

@@ -23,7 +23,7 @@ internal ref struct StreamOpen
 
     public readonly int Type => _type;
 
-    /// <summary>The number of bytes that the opening side receives before it grants more.</summary>
+    /// <summary>The initial credit: the number of bytes that the accepting side may send before it is granted more.</summary>
     public readonly int Window => _window;
 
     public readonly int Compression => _compression;

@@ -200,7 +200,7 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
         }
     }
 
-    /// <summary>Whether a node reads changes. Nodes of version 0.1 accept only the complete list of interests.</summary>
+    /// <summary>Whether a node accepts incremental changes of subscriptions. Nodes of version 0.1 accept only the complete list of interests.</summary>
     public static bool TakesChanges(ClusterView view, NodeInstance instance) => view.Find(instance.Id)?.Features.Contains(FeatureNames.InterestChanges, StringComparer.Ordinal) == true;
 
     /// <summary>Remembers which version a member knows. Returns false when this node knew that already.</summary>

@@ -12,7 +12,7 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
     /// <summary>The system key under which a node announces the version of its subscriptions.</summary>
     public const string FactKey = "topics";
 
-    /// <summary>The number of members that are asked at the same time. It protects a new node in a large cluster from too many answers.</summary>
+    /// <summary>The largest number of members that are asked at the same time. It protects a new node in a large cluster from too many answers.</summary>
     private const int Concurrency = 16;
 
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(1) };
@@ -38,8 +38,8 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
     }
 
     /// <summary>
-    /// Waits until the subscriptions of the members are known that this node met when it joined, so that its first publication reaches them. A member
-    /// that does not answer delays it by the timeout of one request, or by the given time if that is shorter.
+    /// Waits until this node knows the subscriptions of the members in its view, so that its first publication reaches them. A member that does not answer
+    /// delays that publication by the timeout of one request, or by the given time if that is shorter.
     /// </summary>
     public ValueTask CatchUpAsync(TimeSpan most, CancellationToken cancellationToken) =>
         _hasCaughtUp ? default : new(WaitForFirstAsync(most < Options.Timeout ? most : Options.Timeout, cancellationToken));

@@ -1,0 +1,124 @@
+namespace Gossip.Messaging;
+
+/// <summary>
+/// The token sources of the requests that wait for a handler or run in one. One timer serves all their timeouts, because nearly all requests end much
+/// sooner, and a timer for each costs more than a small request. Thread-safe.
+/// </summary>
+internal sealed class OpenRequests
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<RequestKey, (CancellationTokenSource Source, TimeSpan Deadline)> _open = [];
+    private readonly TimeProvider _time;
+    private readonly long _origin;
+    private readonly ITimer _timer;
+    private TimeSpan _armed = TimeSpan.MaxValue;
+
+    public OpenRequests(TimeProvider time)
+    {
+        (_time, _origin) = (time, time.GetTimestamp());
+        _timer = time.CreateTimer(static requests => ((OpenRequests)requests!).Expire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Cancels a source. Callbacks are users' code, so they run on another thread, and their exceptions are ignored.</summary>
+    public static void Cancel(CancellationTokenSource source) => _ = source.CancelAsync().ContinueWith(
+        static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+
+    /// <summary>Creates the token source of a request. It fires when the sender gives up, the timeout ends, or the node stops.</summary>
+    public CancellationTokenSource Open(in RequestKey key, long arrived, TimeSpan timeout)
+    {
+        var source = new CancellationTokenSource();
+        var deadline = _time.GetElapsedTime(_origin, arrived) + timeout;
+        lock (_gate)
+        {
+            // A sender that has dropped its state for this node reuses sequence numbers. It does not wait for the earlier request with this number.
+            if (!_open.TryAdd(key, (source, deadline)))
+            {
+                Cancel(_open[key].Source);
+                _open[key] = (source, deadline);
+            }
+
+            Arm(deadline);
+        }
+
+        return source;
+    }
+
+    /// <summary>Forgets a request that was handled or refused.</summary>
+    public void Close(in RequestKey key, CancellationTokenSource source)
+    {
+        lock (_gate)
+        {
+            if (_open.Remove(key, out var request) && request.Source != source)
+            {
+                _open.Add(key, request); // a later request with the same number
+            }
+        }
+    }
+
+    /// <summary>Cancels a request whose sender no longer waits.</summary>
+    public void Cancel(in RequestKey key)
+    {
+        lock (_gate)
+        {
+            if (_open.Remove(key, out var request))
+            {
+                Cancel(request.Source);
+            }
+        }
+    }
+
+    /// <summary>Cancels all requests, because the node stops.</summary>
+    public void Stop()
+    {
+        lock (_gate)
+        {
+            CancelUntil(TimeSpan.MaxValue);
+            _armed = TimeSpan.MinValue; // no deadline is earlier, so the timer is never used again
+            _timer.Dispose();
+        }
+    }
+
+    private void Expire()
+    {
+        lock (_gate)
+        {
+            if (_armed != TimeSpan.MinValue)
+            {
+                _armed = TimeSpan.MaxValue;
+                Arm(CancelUntil(_time.GetElapsedTime(_origin)));
+            }
+        }
+    }
+
+    /// <summary>Cancels the requests with deadlines up to a time. Returns the earliest deadline of the others.</summary>
+    private TimeSpan CancelUntil(TimeSpan time)
+    {
+        var next = TimeSpan.MaxValue;
+        foreach (var (key, (source, deadline)) in _open)
+        {
+            if (deadline <= time)
+            {
+                _open.Remove(key);
+                Cancel(source);
+            }
+            else if (deadline < next)
+            {
+                next = deadline;
+            }
+        }
+
+        return next;
+    }
+
+    private void Arm(TimeSpan deadline)
+    {
+        if (deadline < _armed)
+        {
+            _armed = deadline;
+            _timer.FireAfter(deadline - _time.GetElapsedTime(_origin));
+        }
+    }
+}
+
+/// <summary>Identifies a request. A sender numbers the requests in its lane and those in the format of version 0.1 separately.</summary>
+internal readonly record struct RequestKey(NodeInstance Sender, ulong Sequence, bool IsInLane);

@@ -1,0 +1,51 @@
+using System.Threading.Tasks.Sources;
+
+namespace Gossip.Messaging;
+
+/// <summary>A request that waits for its reply, and the source of the task that its sender awaits.</summary>
+internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IThreadPoolWorkItem
+{
+    private ManualResetValueTaskSourceCore<bool> _ended;
+    private CancellationTokenRegistration _cancellation;
+    private LanePeer? _peer;
+    private Answer _answer;
+
+    public LaneRequest(TimeSpan timeout) => Timeout = timeout;
+
+    public override MessageMode Mode => MessageMode.Request;
+
+    /// <summary>Creates the task of the caller. Call it once, after the request was sent to <paramref name="peer"/>.</summary>
+    public ValueTask<(NodeInstance Target, Answer Answer)> WaitAsync(LanePeer peer, CancellationToken cancellationToken)
+    {
+        _peer = peer;
+        _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((LaneRequest)state!).GiveUp(token), this);
+        return new(this, _ended.Version);
+    }
+
+    /// <remarks>
+    /// Callers resume through the thread pool's global queue, in the order of their replies. A task would use the reading thread's local queue. That queue
+    /// runs the newest item first, so some callers would wait much longer than others.
+    /// </remarks>
+    public override void End(in Answer answer)
+    {
+        _answer = answer;
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    public (NodeInstance Target, Answer Answer) GetResult(short token)
+    {
+        _ended.GetResult(token);
+        _cancellation.Unregister();
+        return GivenUpBy.IsCancellationRequested ? throw new TaskCanceledException("The request was cancelled.", innerException: null, GivenUpBy) : (_peer!.Instance, _answer);
+    }
+
+    public ValueTaskSourceStatus GetStatus(short token) =>
+        _ended.GetStatus(token) is var status && status != ValueTaskSourceStatus.Pending && GivenUpBy.IsCancellationRequested ? ValueTaskSourceStatus.Canceled : status;
+
+    public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _ended.OnCompleted(continuation, state, token, flags);
+
+    void IThreadPoolWorkItem.Execute() => _ended.SetResult(true);
+
+    private void GiveUp(CancellationToken token) => _peer!.GiveUp(this, token);
+}
