@@ -3,12 +3,12 @@ using Gossip.Transport;
 namespace Gossip.Testing;
 
 /// <summary>
-/// Advances the clock of a cluster: with real time, or on request as fast as the nodes can follow. It advances only when no packet is on its way, so a
-/// slow or halted process makes no node look dead.
+/// Advances the clock of a cluster: with real time, or on request as fast as the nodes can follow. Fast steps wait for packets and busy nodes, and
+/// real-time steps are short. So a slow or halted process makes no node look dead.
 /// </summary>
 internal sealed class ClusterTime : IAsyncDisposable
 {
-    /// <summary>The interval of the steps with real time.</summary>
+    /// <summary>The interval between two steps while the clock follows real time.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
 
     /// <summary>The longest step when work of the nodes may be unfinished. It is far below the timeouts of the protocol.</summary>
@@ -20,18 +20,19 @@ internal sealed class ClusterTime : IAsyncDisposable
     /// <summary>The extra real time in which nodes can finish their work when other code keeps the thread pool busy.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(0.5);
 
-    /// <summary>The real time after which the clock moves although packets are on their way, because a node waits for the clock to handle them.</summary>
+    /// <summary>The longest real time that the clock waits for packets and busy nodes. A blocked handler may need the clock to move.</summary>
     private static readonly TimeSpan LongestStop = TimeSpan.FromMilliseconds(100);
 
     private readonly VirtualClock _clock = new();
     private readonly InMemoryNetwork _network;
+    private readonly IEnumerable<GossipNode> _nodes;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _pacing;
     private int _fast;
 
-    public ClusterTime(InMemoryNetwork network)
+    public ClusterTime(InMemoryNetwork network, IEnumerable<GossipNode> nodes)
     {
-        _network = network;
+        (_network, _nodes) = (network, nodes);
         _pacing = Task.Run(PaceAsync);
     }
 
@@ -90,7 +91,7 @@ internal sealed class ClusterTime : IAsyncDisposable
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var isQuiet = _network.InFlight == 0 && _clock.Running == 0;
+            var isQuiet = _network.InFlight == 0 && _clock.Running == 0 && !_nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
             if (isQuiet && IsPoolIdle())
             {
                 return true;

@@ -40,7 +40,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
     private GossipTestCluster(string[] names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory)
     {
         (_first, _configure, _loggerFactory) = (names, configure, loggerFactory);
-        _time = new ClusterTime(_network);
+        _time = new ClusterTime(_network, _nodes.Select(static pair => pair.Value));
     }
 
     /// <summary>Gets the clock of the cluster, for code under test that takes a <see cref="TimeProvider"/>.</summary>
@@ -148,13 +148,13 @@ public sealed class GossipTestCluster : IAsyncDisposable
         return RunAsync(node.StopAsync(new CancellationToken(canceled: true)));
     }
 
-    /// <summary>Stops a node in order, as <see cref="GossipNode.StopAsync"/> does.</summary>
+    /// <summary>Shuts a node down gracefully, as <see cref="GossipNode.StopAsync"/> does.</summary>
     /// <param name="name">The name of the node.</param>
     /// <returns>A task that completes when the node has stopped.</returns>
     /// <exception cref="ArgumentException">No node with this name runs.</exception>
     public Task StopAsync(string name) => RunAsync(Remove(name).StopAsync());
 
-    /// <summary>Cuts a node off from all others until <see cref="Heal"/>.</summary>
+    /// <summary>Cuts a node off from all others until <see cref="Heal"/>. Nodes that are added later still reach it.</summary>
     /// <param name="name">The name of the node.</param>
     /// <exception cref="ArgumentException">The cluster never had a node with this name.</exception>
     public void Cut(string name) => Cut([name]);
@@ -165,7 +165,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
     /// <exception cref="ArgumentException">The cluster never had a node with one of the names.</exception>
     public void Cut(string one, string other) => _network.Cut(PlaceOf(one), PlaceOf(other));
 
-    /// <summary>Divides the network between some nodes and all others until <see cref="Heal"/>.</summary>
+    /// <summary>Divides the network between some nodes and all others until <see cref="Heal"/>. Nodes that are added later reach both sides.</summary>
     /// <param name="names">The names of the nodes on one side.</param>
     /// <exception cref="ArgumentException">The cluster never had a node with one of the names.</exception>
     public void Cut(IEnumerable<string> names)

@@ -92,7 +92,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     /// <summary>Fires when the node stops.</summary>
     public CancellationToken Stopped { get; }
 
-    /// <summary>Whether the seeds are the default ports of a start without options. It is normal that most of them are absent.</summary>
+    /// <summary>Whether the seeds are the default ports of a start without options. It is normal that no node listens at most of them.</summary>
     public bool SeedsAreGuesses => _options.Seeds.Count == 0 && !_options.HasSeedProviders;
 
     /// <summary>The exception that ended the pump, or null.</summary>
@@ -100,6 +100,9 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
 
     /// <summary>The reason why the node, or its part in the table, only works again after a restart of the process. Null while it works.</summary>
     public Exception? Fault => Failure ?? Table?.Agreement.Failure ?? Coordination?.Host?.Agreement.Failure;
+
+    /// <summary>Whether a pump of the node has work.</summary>
+    public bool IsBusy => Pump.IsBusy || Table?.Agreement.IsBusy == true || Coordination?.Host?.Agreement.IsBusy == true;
 
     public NodeCounters Counters { get; } = new();
 
@@ -360,7 +363,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     {
         if (change is { Before: MemberState.Joining, After: MemberState.Dead or MemberState.Left })
         {
-            return; // an old state that other members spread
+            return; // the member was already dead or had left when this node first learned of it
         }
 
         Counters.Count(change.Before, change.After);

@@ -99,6 +99,21 @@ public sealed class GossipTestClusterTests
     }
 
     [Fact]
+    public async Task Clock_does_not_outrun_a_handler_that_occupies_its_thread()
+    {
+        await using var cluster = await StartAsync("a", "b");
+        cluster["b"].Messages.Handle(Type, static (_, _) =>
+        {
+            Thread.Sleep(500); // as when its code is compiled on a busy machine
+            return default;
+        });
+
+        var sent = await cluster.RunAsync(cluster["a"].Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask(), Token);
+
+        Assert.Equal(SendOutcome.Handled, Assert.Single(sent.Targets).Outcome);
+    }
+
+    [Fact]
     public async Task Minutes_pass_without_a_change_of_members()
     {
         await using var cluster = await StartAsync("a", "b", "c");

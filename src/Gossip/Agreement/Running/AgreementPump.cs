@@ -9,10 +9,13 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
 {
-    /// <summary>The number of items that are handled before the outbox is carried out.</summary>
+    /// <summary>The largest number of items that are handled before the outbox is carried out.</summary>
     private const int BatchSize = 64;
 
-    /// <summary>The number of batches that one thread handles. Messages of the node to itself should not wait for another thread.</summary>
+    /// <summary>
+    /// The largest number of batches that one thread handles in a row. It is above one, so that the node's messages to itself need not wait for another
+    /// thread.
+    /// </summary>
     private const int MaxBatches = 8;
 
     /// <summary>
@@ -33,7 +36,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _waitingBytes;
     private long _armedFor = long.MaxValue;
-    private int _taken = 1; // also before the start and after the end
+    private int _taken = 1; // 1 while a thread runs the pump, and also before the start and after the end
     private bool _started;
     private bool _engineStarted;
     private volatile bool _stopping;
@@ -53,6 +56,9 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     public PumpClock Clock => _clock;
 
     public long Now => _clock.Ticks;
+
+    /// <summary>Whether a thread runs the pump, or is about to.</summary>
+    public bool IsBusy => Volatile.Read(ref _taken) != 0 && !_stopping;
 
     /// <summary>Completes when the pump has ended.</summary>
     public Task Ended => _ended.Task;

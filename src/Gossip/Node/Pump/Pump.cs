@@ -12,13 +12,16 @@ namespace Gossip.Node;
 /// messages bypass it.
 /// </summary>
 /// <remarks>
-/// It has no thread. Code that queues something also starts the pump, unless it already runs. The thread that reads datagrams and the timer run one
-/// batch themselves, because waking another thread costs more than the work in a quiet cluster: it took two thirds of the processor time of an idle
-/// node. Others use the thread pool.
+/// It has no thread. Code that queues something also starts the pump, unless it already runs. The timer and the thread that reads datagrams each run
+/// one batch themselves. In a quiet cluster, waking another thread costs more than the work: two thirds of an idle node's processor time when measured.
+/// All other callers run the pump on the thread pool.
 /// </remarks>
 internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsyncDisposable
 {
-    /// <summary>The number of packets that can wait. More datagrams are dropped, as by a network, and more frames make their senders wait.</summary>
+    /// <summary>
+    /// The maximum number of queued packets and commands. When the queue is full, datagrams are dropped, as by a network, and the senders of frames
+    /// wait.
+    /// </summary>
     private const int QueueCapacity = 8192;
 
     /// <summary>The number of frames that can wait. It is smaller, because frames can be large.</summary>
@@ -30,7 +33,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     /// <summary>The size of the outbox, in bytes, at which it is carried out at the latest.</summary>
     private const int FlushBytes = 1024 * 1024;
 
-    /// <summary>The number of items that are handled before the outbox is carried out and the timer is checked.</summary>
+    /// <summary>The maximum number of items that are handled before the outbox is carried out and the timer is checked.</summary>
     private const int BatchSize = 64;
 
     private readonly ITransport _transport;
@@ -64,6 +67,9 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     }
 
     public long DatagramsDropped => Interlocked.Read(ref _datagramsDropped);
+
+    /// <summary>Whether a thread runs the pump, or is about to.</summary>
+    public bool IsBusy => Volatile.Read(ref _taken) != 0 && !_stopping;
 
     /// <summary>The number of waiting packets and commands.</summary>
     public int QueueLength => _queue.Reader.Count;
@@ -126,7 +132,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         {
             _owner.OnDataPacket(header, packet, null);
         }
-        else if (header.Kind is not (PacketKind.Agreement or PacketKind.Stream)) // the other kinds are sent on connections only
+        else if (header.Kind is not (PacketKind.Agreement or PacketKind.Stream)) // these two kinds are sent on connections only
         {
             var item = PumpItem.OfPacket(from, 0, packet);
             if (!_queue.Writer.TryWrite(item))
@@ -190,7 +196,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         {
             _owner.OnPeerUnreachable(connection.Peer);
 
-            // The kernel closes the connections of a killed process in the same way. Only the engine can distinguish that from a leave.
+            // The connections of a killed process also close without an error. Only the engine can distinguish a crash from a leave.
             Post(new PumpItem(error is null ? PumpItemKind.Closed : PumpItemKind.Disconnected) { Endpoint = connection.Peer });
         }
     }

@@ -46,6 +46,8 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     /// <summary>The reason why this node votes no more until its process restarts, or null.</summary>
     public Exception? Failure { get; private set; }
 
+    public bool IsBusy => _pump.IsBusy;
+
     public void Start()
     {
         _pump.Start();
@@ -179,7 +181,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
                 engine.OnTurn(now, from, turn);
                 break;
             case { Body: RegisterEvent happened } when engine.Configuration?.HasVoterOn(from) == true || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
-                // A coordinator that leaves, or that this node does not know as a voter yet, still notifies.
+                // The sender need not be a known voter: the coordinator may be leaving, or this node may not know yet that it votes.
                 _extension?.OnEvent(happened.Body.Span);
                 break;
         }
