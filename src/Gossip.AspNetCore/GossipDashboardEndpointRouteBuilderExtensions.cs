@@ -13,8 +13,8 @@ public static class GossipDashboardEndpointRouteBuilderExtensions
     /// uses the <see cref="GossipNode"/> of the application. Add that node with <c>AddGossip</c>.
     /// </summary>
     /// <remarks>
-    /// Browsers on the same machine may open the page. For all others, require an authorization of the application on the result, for example with
-    /// <c>RequireAuthorization()</c>, or allow everybody with <c>AllowAnonymous()</c>. Without either, they are refused.
+    /// Browsers on the same machine may open the page. To admit other browsers, add authorization to the returned builder, for example with
+    /// <c>RequireAuthorization()</c>, or allow all with <c>AllowAnonymous()</c>. Without either, they are refused.
     /// </remarks>
     /// <param name="endpoints">The endpoints of the application.</param>
     /// <param name="pattern">The path, for example <c>/cluster</c>.</param>

@@ -9,7 +9,7 @@ namespace Microsoft.Extensions.Hosting;
 /// <summary>Adds a web server for the gossip node of an application that has none.</summary>
 public static class GossipWebListenerHostApplicationBuilderExtensions
 {
-    /// <summary>Where silos and clients of Orleans have all other options of their node, too.</summary>
+    /// <summary>The listener's section in silos and clients of Orleans, beside the other options of their node.</summary>
     private const string SectionOfSilos = "Orleans:Clustering:Listener";
 
     /// <summary>

@@ -5,8 +5,8 @@ namespace Gossip;
 
 /// <summary>The locks of a cluster for code that uses the interfaces of DistributedLock.Core. Thread-safe.</summary>
 /// <remarks>
-/// All three kinds share their names with <see cref="GossipLocks"/>. The <see cref="IDistributedSynchronizationHandle.HandleLostToken"/> is cancelled
-/// before another node can hold the lock.
+/// A lock, semaphore or reader-writer lock is the lock with the same name in <see cref="GossipLocks"/>. The
+/// <see cref="IDistributedSynchronizationHandle.HandleLostToken"/> is cancelled before another node can hold the lock.
 /// </remarks>
 /// <example>
 /// <code>

@@ -9,7 +9,8 @@ public static class GossipLockServiceCollectionExtensions
 {
     /// <summary>
     /// Adds the locks of the cluster as <see cref="IDistributedLockProvider"/>, <see cref="IDistributedSemaphoreProvider"/> and
-    /// <see cref="IDistributedReaderWriterLockProvider"/>, unless there are others. The node gets a <see cref="GossipOptions.Table"/> if it has none.
+    /// <see cref="IDistributedReaderWriterLockProvider"/>, each unless it is registered already. The node gets a <see cref="GossipOptions.Table"/> if it has
+    /// none.
     /// </summary>
     /// <param name="services">The service collection, with a gossip node or a silo of this library.</param>
     /// <returns>The service collection.</returns>

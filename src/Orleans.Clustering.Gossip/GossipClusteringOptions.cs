@@ -28,7 +28,8 @@ public sealed class GossipClusteringOptions : GossipOptions
 
     /// <summary>
     /// Whether the node also reports silos that do not answer, although they may just be paused or cut off. Otherwise, Orleans' own probes decide about
-    /// them. A silo whose process has ended is always reported, once two silos have found that its port refuses connections. Default: false.
+    /// them. A silo whose process has ended is always reported, once two silos (in a cluster of two, the other one) have found that its ports refuse
+    /// connections. Default: false.
     /// </summary>
     public bool ReportDeaths { get; set; }
 
@@ -40,14 +41,14 @@ public sealed class GossipClusteringOptions : GossipOptions
 
     /// <summary>
     /// The time after which a silo ends its process when it reaches no majority of the table's voters, or null to keep its grains running. Other silos may
-    /// otherwise declare it dead and activate its grains a second time. It has to be shorter than the time they need for that, which is checked: with
-    /// Orleans' default probes, at most 3 s. Default: null.
+    /// otherwise declare it dead and activate its grains a second time. The silo must end before they can do so, so its start fails if this time is too long.
+    /// With Orleans' default probes, the limit is 3 s. Default: null.
     /// </summary>
     public TimeSpan? StopWithoutMajorityAfter { get; set; }
 
     /// <summary>
-    /// Whether the start of a client fails when no host name of a seed can be resolved. The client checks that instead of its node, because a node
-    /// can start only once, and Orleans retries the start of a client.
+    /// Whether the start of a client fails when no host name of a seed can be resolved. The gateway list provider makes this check, not the node, because a
+    /// node can start only once, and Orleans retries the start of a client.
     /// </summary>
     internal bool ClientSeedsMustResolve { get; set; }
 }

@@ -4,23 +4,23 @@ using System.Text.Json;
 
 namespace Gossip.AspNetCore;
 
-/// <summary>Collects the state of the cluster for all viewers together, so that many of them cost the nodes no more than one.</summary>
+/// <summary>Collects the state of the cluster once for all viewers, so that more viewers cause no more load on the nodes.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
 internal sealed class DashboardFeed(Func<GossipNode> node, GossipDashboardOptions options)
 {
-    /// <summary>The time between two states. The activity of each member is asked for once in it.</summary>
+    /// <summary>The base interval between two updates of the page. Each update requests the activity of each present member once.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    /// <summary>The extra time for each member. With 200 members there is a state every 3 s.</summary>
+    /// <summary>The time that each member adds to the interval. With 200 members there is an update every 3 s.</summary>
     private static readonly TimeSpan PeriodOfMember = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The number of members that are explained. More of them fail together, and for the same reason.</summary>
+    /// <summary>The most suspected or dead members that one update explains. When more fail together, they usually have the same reason.</summary>
     private const int MaxExplained = 32;
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private Snapshot _latest = new([], 0);
 
-    /// <summary>Gets the first state that differs from the last one, as a server-sent event.</summary>
+    /// <summary>Waits for a state that is newer than the viewer's last one, and returns it as a server-sent event.</summary>
     public async Task<byte[]> NextAsync(byte[]? last, CancellationToken cancellationToken)
     {
         while (true)

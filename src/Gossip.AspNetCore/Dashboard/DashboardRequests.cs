@@ -79,8 +79,8 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
     }
 
     /// <summary>
-    /// Whether the request comes from a browser on this machine. A proxy here forwards requests of others, so its headers count. The host name must be
-    /// local, too: other sites can give their own name an address of this machine (DNS rebinding).
+    /// Whether the request comes from a browser on this machine. A request with proxy headers is not local, because a proxy on this machine forwards requests
+    /// of other machines. The host name must be local, too: other sites can give their own name an address of this machine (DNS rebinding).
     /// </summary>
     private static bool IsLocal(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } remote && IPAddress.IsLoopback(remote)
@@ -88,7 +88,7 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
         && (string.Equals(context.Request.Host.Host, "localhost", StringComparison.OrdinalIgnoreCase)
             || (IPAddress.TryParse(context.Request.Host.Host.Trim('[', ']'), out var host) && IPAddress.IsLoopback(host)));
 
-    /// <summary>Whether the application decided who may see the page. Its authorization has run before.</summary>
+    /// <summary>Whether the application decided who may see the page. Its authorization middleware has then already checked the request.</summary>
     private static bool IsAuthorized(HttpContext context) => context.GetEndpoint()?.Metadata is { } metadata
         && (metadata.GetMetadata<IAuthorizeData>() is not null || metadata.GetMetadata<AuthorizationPolicy>() is not null || metadata.GetMetadata<IAllowAnonymous>() is not null);
 

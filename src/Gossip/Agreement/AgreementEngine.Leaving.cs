@@ -26,7 +26,7 @@ internal sealed partial class AgreementEngine
         Finish(now);
     }
 
-    /// <summary>Takes part again.</summary>
+    /// <summary>Cancels the shutdown, and offers to vote again.</summary>
     public void Return(long now)
     {
         (_departure, MayStop) = (null, false);
@@ -53,12 +53,12 @@ internal sealed partial class AgreementEngine
         }
     }
 
-    /// <summary>Whether this node has the value to vote in the next epoch, which may still open.</summary>
+    /// <summary>Whether this node received the value as a voter of the next epoch, and that epoch may still open.</summary>
     private bool IsAwaited(long now) => now < Math.Min(_staged.Until, _patientUntil) && Configuration?.Epoch <= _staged.Epoch;
 
     /// <summary>
-    /// Whether another node that is not leaving could vote. A node that just joined may not have reported it yet. Voters that restarted together first
-    /// have to find each other.
+    /// Whether another node that is not leaving could vote. A node that just joined may not have reported yet whether it votes. Voters that restarted
+    /// together first have to find each other.
     /// </summary>
     private bool IsOtherThere(long now, VoterShutdown departure) => now < _reunionEndsAt || _peers.Values.Any(peer => peer.IsPresent
         && (peer.Notice is { } notice ? notice.OffersVote && !departure.IsLeaving(new AcceptorId(peer.Id, notice.Store)) : now < _patientUntil));

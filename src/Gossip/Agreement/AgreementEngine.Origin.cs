@@ -1,6 +1,6 @@
 namespace Gossip.Agreement;
 
-/// <content>The start in a register that another one created.</content>
+/// <content>Joining a register that was created through another register, without a bootstrap.</content>
 internal sealed partial class AgreementEngine
 {
     /// <summary>Joins the given register, unless the store knows one. A first voter starts with the value that all first voters have.</summary>

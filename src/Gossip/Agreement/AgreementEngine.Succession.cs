@@ -233,7 +233,7 @@ internal sealed partial class AgreementEngine
         return other is null ? null : $"{other.Address} and others use the {_setup.Name} {other.Notice!.Lineage}, which has its majority. This node has {Lineage}, which has none.";
     }
 
-    /// <summary>Records the time at which this node got its copy of the register, and the highest state that it saw.</summary>
+    /// <summary>Records the time at which this node got its copy of the register, and the greatest height of the state that it saw.</summary>
     private void RecordCurrentCopy(long now)
     {
         var held = Lineage.IsNone ? null : Held(Lineage.Incarnation).Value;

@@ -187,7 +187,7 @@ internal sealed partial class AgreementEngine
         var record = _handle(request, out var reply);
         reply = reply is Report report && _departure is not null ? report with { IsLeaving = true } : reply;
         _staged = reply is Staged && request is Stage stage ? (stage.Value.Configuration.Epoch, now + _setup.ProposerTiming.StageTimeout.Ticks) : _staged;
-        var isRefused = request is Install && reply is Absent; // the sender of a refused install sends it again at once
+        var isRefused = request is Install && reply is Absent; // gets no reply, because the proposer would answer it with another install at once
         _outbox.Replies.Add(new GatedReply(from, isRefused ? null : reply, record, record is null ? null : _acceptor.Checkpoint()));
         if (record is InstallRecord)
         {

@@ -39,7 +39,9 @@ internal sealed record AgreementNotice
     /// </summary>
     public bool OffersVote { get; init; }
 
-    /// <summary>Whether the node never votes. If only such observers know a register, it may no longer exist, so a bootstrap waits for it only for a while.</summary>
+    /// <summary>
+    /// Whether the node never votes. A register that only such nodes (observers) know may no longer exist, so it delays a bootstrap only for a while.
+    /// </summary>
     public bool IsObserver { get; init; }
 
     /// <summary>The failure domain of the node.</summary>
@@ -66,7 +68,7 @@ internal sealed record AgreementNotice
     /// <summary>The register that the node knows. None before the bootstrap.</summary>
     public Lineage Lineage { get; init; }
 
-    /// <summary>The voters. Only voters report them.</summary>
+    /// <summary>The voters. Voters report them, and other nodes do so only while they suspect that the majority is lost.</summary>
     public Configuration? Configuration { get; init; }
 
     /// <summary>The epoch of the voters if they still include a lost store of this node, which never votes again. 0 otherwise.</summary>

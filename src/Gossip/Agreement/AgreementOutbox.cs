@@ -65,7 +65,7 @@ internal enum AgreementEventKind
     /// <summary>The node found a register.</summary>
     Joined,
 
-    /// <summary>The voters changed.</summary>
+    /// <summary>The node learned of a new epoch and its voters.</summary>
     EpochChanged,
 
     /// <summary>The voters could not be changed, because a new one did not answer.</summary>
@@ -86,7 +86,7 @@ internal enum AgreementEventKind
     /// <summary>The node followed the successor of its register.</summary>
     Superseded,
 
-    /// <summary>The node had no copy of its register, and adopted another one that has its majority.</summary>
+    /// <summary>The node adopted another register that has its majority. The node is a client, or had no copy of its own register.</summary>
     Adopted,
 
     /// <summary>
@@ -97,6 +97,6 @@ internal enum AgreementEventKind
     /// <summary>An operator made this node create a successor.</summary>
     Recovering,
 
-    /// <summary>The voters have changed.</summary>
+    /// <summary>This node's proposer completed a change of the voters.</summary>
     Reconfigured,
 }

@@ -7,14 +7,14 @@ namespace Gossip.Agreement;
 /// <param name="Address">The address.</param>
 /// <param name="Presence">The presence.</param>
 /// <param name="Notice">The notice about its part in the agreement, or null.</param>
-/// <param name="Height">The highest state that it reported. See <see cref="IRegisterState.Height"/>.</param>
+/// <param name="Height">The greatest height (version number) of the state that it reported. See <see cref="IRegisterState.Height"/>.</param>
 internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresence Presence, AgreementNotice? Notice, long Height = 0)
 {
     public bool IsPresent => Presence == PeerPresence.Present;
 
     /// <summary>
-    /// Whether an acceptor of this node is provably lost. Either the node left without a durable store, or it reports itself that its earlier store
-    /// was a voter. Reports of other members prove nothing: they may have seen another store before the acceptor became a voter. An unreachable node
+    /// Whether an acceptor of this member is provably lost. Either the member left without a durable store, or the member itself reports that its earlier
+    /// store was a voter. Reports of other members prove nothing: they may have seen another store before the acceptor became a voter. An unreachable node
     /// proves nothing, either.
     /// </summary>
     /// <param name="acceptor">The acceptor.</param>
@@ -25,7 +25,7 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
         : notice.Lineage.Incarnation == incarnation && notice.LostStoreEpoch >= epoch);
 
     /// <summary>
-    /// Whether an acceptor of this node may be lost. A node with another store must first learn that its earlier store was a voter, before it can
+    /// Whether an acceptor of this member may be lost. A node with another store must first learn that its earlier store was a voter, before it can
     /// report the loss.
     /// </summary>
     public bool MayHaveLost(AcceptorId acceptor) => Notice is { } notice && (notice.Store != acceptor.Store || (Presence == PeerPresence.Left && !notice.IsDurable));

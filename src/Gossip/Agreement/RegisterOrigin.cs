@@ -1,6 +1,9 @@
 namespace Gossip.Agreement;
 
-/// <summary>A register that exists already, as this node learned outside it. Another register created it, so it needs no bootstrap.</summary>
+/// <summary>
+/// An existing register that this node learned of from another source, such as a row of the table. It was created through another register, so it needs no
+/// bootstrap.
+/// </summary>
 /// <param name="Lineage">The register.</param>
 /// <param name="Configuration">Its voters, as far as they are known.</param>
 internal sealed record RegisterOrigin(Lineage Lineage, Configuration Configuration)

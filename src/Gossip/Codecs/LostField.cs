@@ -8,8 +8,8 @@ namespace Gossip.Codecs;
 
 /// <summary>Finds fields that a message would lose: a getter returns the field, and the receiver cannot set it.</summary>
 /// <remarks>
-/// Only the code of a getter tells whether it returns a field or computes a value, which loses nothing. Where the code is in doubt, the type is
-/// accepted. Ahead-of-time compiled applications have no such code, so they accept all.
+/// Only the IL of a getter shows whether it returns a field or computes a value. A computed value loses no data. When the IL is inconclusive, the type is
+/// accepted. Ahead-of-time compiled applications have no IL, so they accept all types.
 /// </remarks>
 internal static class LostField
 {
@@ -26,7 +26,7 @@ internal static class LostField
     private const byte LoadField = 0x7B;
     private const byte StoreField = 0x7D;
 
-    /// <summary>Gets the field that is lost with a property without a setter, or null.</summary>
+    /// <summary>Gets the field that a property without a setter returns, if the receiver cannot set that field. Otherwise null.</summary>
     public static FieldInfo? Find(JsonTypeInfo info, JsonPropertyInfo property)
     {
         // Users cannot change framework types. Objects with a callback can restore their fields there. JSON can fill the list of a getter.

@@ -40,7 +40,7 @@ public readonly struct MessagePayload
     /// <summary>The number of encoded bytes.</summary>
     public int Size => Encoded.Length;
 
-    /// <summary>The compression of the encoded content. Payloads are compressed only for the network, so users never see one.</summary>
+    /// <summary>The compression of the encoded content. Payloads are compressed only for the network, so users never see a compressed payload.</summary>
     internal int Compression { get; }
 
     /// <summary>Creates a payload from bytes, without a copy. Do not change them until the message is sent.</summary>

@@ -11,7 +11,7 @@ internal static class SeedEndpoints
     /// <summary>Gets the endpoints that lead neither to this node nor to a known node.</summary>
     /// <remarks>
     /// A name may have more addresses than its node listens at: localhost is 127.0.0.1 and ::1, and a machine's own name may be loopback. Dials to the
-    /// others would fail for ever.
+    /// addresses where it does not listen would always fail.
     /// </remarks>
     public static List<NodeEndpoint> Unknown(IReadOnlyList<NodeEndpoint> endpoints, NodeEndpoint self, Func<NodeEndpoint, bool> isKnown)
     {

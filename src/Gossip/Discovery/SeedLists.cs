@@ -59,7 +59,7 @@ internal sealed class EnvironmentSeeds(string variable) : ISeedProvider
 
 /// <summary>Reads seeds from a list in the configuration, which may be reloaded.</summary>
 /// <param name="section">The list.</param>
-/// <param name="isHosts">Whether this is the list that every host reads. It then does not show that the user expects seeds.</param>
+/// <param name="isHosts">Whether the host added this provider automatically. Its presence then does not mean that the user expects seeds.</param>
 internal sealed class ConfigurationSeeds(IConfiguration section, bool isHosts = false) : ISeedProvider
 {
     public bool IsHosts => isHosts;

@@ -18,19 +18,19 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The number of seeds of one provider that are tried at a time. Of a longer list, each time the next ones are tried, because all of the first
-    /// ones may be dead.
+    /// The largest number of one provider's seeds that are tried at a time. A longer list is tried in successive batches, because all of its first seeds
+    /// may be dead.
     /// </summary>
     public const int MaxSeeds = 1024;
 
-    /// <summary>The number of malformed seeds of one provider that are logged one by one. A wrong file could have thousands.</summary>
+    /// <summary>The largest number of malformed seeds of one provider that are logged one by one. A wrong file could have thousands.</summary>
     public const int MaxRefusals = 8;
 
     private readonly Source[] _sources = [.. providers.Select(provider => new Source(provider))];
 
     public bool IsEmpty => _sources.Length == 0;
 
-    /// <summary>The seeds of long lists that the last answer left for later.</summary>
+    /// <summary>The seeds that were not in the latest batch, because their list is too long to try at once.</summary>
     public IEnumerable<string> Later => _sources.SelectMany(static source => source.Later);
 
     /// <summary>Creates the sources of a node.</summary>
@@ -42,7 +42,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
         new(file is null ? providers : [new FileSeeds(file), .. providers], time, logger);
 
     /// <summary>Asks all providers at the same time.</summary>
-    /// <returns>The well-formed seeds to try next. A provider that does not answer counts with its previous answer.</returns>
+    /// <returns>The well-formed seeds to try next. For a provider that does not answer, its previous answer is used.</returns>
     public async Task<IReadOnlyList<string>> AskAsync(CancellationToken cancellationToken)
     {
         if (IsEmpty)

@@ -50,7 +50,8 @@ internal sealed class EngineContext
     public byte Version => Math.Max(Options.Versions.Min, Versions.Max);
 
     /// <summary>
-    /// The versions that all known members read. For a moment after a join, they include those of the members that only the host knows.
+    /// The versions that all known members read. For a moment after a join, the range is also limited to the versions that the host (the node that
+    /// accepted the join) reported for its members.
     /// </summary>
     public ProtocolVersions Versions => Now.Ticks < _agreedUntil ? Table.CommonVersions.Intersect(_agreed) : Table.CommonVersions;
 

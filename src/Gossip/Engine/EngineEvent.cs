@@ -28,7 +28,7 @@ internal enum EngineEventKind
     /// <summary>A new node was refused because the member table is full.</summary>
     TableFull,
 
-    /// <summary>A new node was refused, or it refused to join, for the given reason.</summary>
+    /// <summary>A new node was refused, or it withdrew its request to join, for the given reason.</summary>
     NewcomerRefused,
 }
 

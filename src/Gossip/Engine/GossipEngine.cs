@@ -141,7 +141,7 @@ internal sealed class GossipEngine
         _context.Rumours.OnTick();
         if (_context.Version != _version)
         {
-            // The version can change without a change of members, when the versions from the host expire.
+            // The version can change without a change of members, when the version range that the host reported at the join stops applying.
             _version = _context.Version;
             _context.Outbox.ViewChanged = true;
         }
@@ -163,7 +163,7 @@ internal sealed class GossipEngine
     /// <summary>Handles a connection that could not be opened, or that broke before a packet was written.</summary>
     /// <param name="now">The time.</param>
     /// <param name="endpoint">The endpoint that was dialled.</param>
-    /// <param name="refused">Whether the host reported that no process listens there.</param>
+    /// <param name="refused">Whether the remote machine refused the connection, because no process listens there.</param>
     public void OnUndeliverable(in Moment now, in NodeEndpoint endpoint, bool refused)
     {
         _context.Now = now;

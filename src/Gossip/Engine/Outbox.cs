@@ -33,7 +33,7 @@ internal sealed class Outbox
     private byte[] _arena = new byte[InitialCapacity];
     private int _used;
 
-    /// <summary>A list and no interface, because its enumeration then allocates nothing.</summary>
+    /// <summary>The packets to send. The type is a list, not an interface, so that enumerating it allocates nothing.</summary>
     public List<Transmit> Transmits => _transmits;
 
     public List<EngineEvent> Events { get; } = [];
@@ -59,7 +59,7 @@ internal sealed class Outbox
         return _arena.AsSpan(_used, size);
     }
 
-    /// <summary>Adds the first <paramref name="length"/> bytes of that room as a packet.</summary>
+    /// <summary>Adds the first <paramref name="length"/> bytes of the span from <c>Rent</c> as a packet.</summary>
     public void Commit(TransmitPath path, in NodeEndpoint to, long connectionId, int length)
     {
         _transmits.Add(new Transmit(path, to, connectionId, _used, length));

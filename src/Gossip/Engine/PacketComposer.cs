@@ -14,26 +14,29 @@ internal readonly record struct PacketSource(NodeEndpoint Endpoint, long Connect
 /// <summary>Starts packets with their header and adds them to the outbox.</summary>
 internal sealed class PacketComposer(EngineContext context)
 {
-    /// <summary>The size of a frame with state, in bytes. It is small, so that a probe after it does not wait long.</summary>
+    /// <summary>The usual size of a frame with member statements and facts, in bytes. It is small, so that a probe after it does not wait long.</summary>
     private const int FrameSize = 64 * 1024;
 
     /// <summary>The largest frame that an engine with these options sends, in bytes.</summary>
     public static int MaxFrameSize(EngineOptions options) => FrameSize + options.FactLimits.MaxBytes;
 
-    /// <summary>The largest frame that an engine with these options accepts, in bytes. It contains a broadcast if the engine keeps any.</summary>
+    /// <summary>
+    /// The largest frame that an engine with these options accepts, in bytes. If the engine keeps broadcasts, the limit allows for the largest
+    /// broadcast.
+    /// </summary>
     public static int MaxReceivedFrameSize(EngineOptions options) => options.BroadcastWindow > TimeSpan.Zero
         ? Math.Max(MaxFrameSize(options), BroadcastLimits.MaxFrame)
         : MaxFrameSize(options);
 
     public WireWriter BeginDatagram() => Begin(context.Options.MaxDatagramSize);
 
-    /// <summary>Starts a frame with state. Beyond its usual size, it has room for the largest single fact.</summary>
+    /// <summary>Starts a frame for member statements and facts. Beyond its usual size, it has room for the largest single fact.</summary>
     public WireWriter BeginFrame() => BeginFrameIn(null);
 
-    /// <summary>Starts such a frame in a given protocol version, for an unknown sender that uses it.</summary>
+    /// <summary>Starts a frame like <c>BeginFrame()</c>, but in a given protocol version, to answer an unknown sender in its own version.</summary>
     public WireWriter BeginFrameIn(byte? version) => Begin(MaxFrameSize(context.Options), version);
 
-    /// <summary>Starts a frame for a large broadcast.</summary>
+    /// <summary>Starts a frame of at most the given size in bytes, for a large broadcast or a join message.</summary>
     public WireWriter BeginFrame(int size) => Begin(size);
 
     /// <summary>Sends a packet on the member's preferred link, and fills it with rumours.</summary>

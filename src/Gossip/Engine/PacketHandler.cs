@@ -92,8 +92,8 @@ internal sealed class PacketHandler(
     }
 
     /// <summary>
-    /// Whether a packet contains a second view exchange of the same kind. Each one costs a walk through the member table and a large answer, so a
-    /// packet with many could be used for an attack.
+    /// Whether a message of a view exchange or of broadcast repair repeats a kind that this packet already had. Each such message can cost a walk
+    /// through the member table and a large answer, so a packet with many could be used for an attack.
     /// </summary>
     private bool IsRepeatedComparison(MessageKind kind)
     {
@@ -109,7 +109,7 @@ internal sealed class PacketHandler(
         return repeated;
     }
 
-    /// <summary>Answers a node whose process start is outdated in this node's view, so that it learns of the later one.</summary>
+    /// <summary>Answers a sender whose generation is older than the one in this node's view, so that it learns of the later generation.</summary>
     private void AnswerPastGeneration(in PacketHeader header, in PacketSource source, Member sender, ReadOnlySpan<byte> body)
     {
         HandleJoinOnly(header, source, body);

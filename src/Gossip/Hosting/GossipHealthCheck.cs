@@ -9,8 +9,9 @@ namespace Gossip.Hosting;
 /// </summary>
 /// <remarks>
 /// For a node with a table, it also reports whether calls to the table can succeed, as far as the node knows without asking. Unhealthy: there is no
-/// table yet, or no majority of its voters. Degraded: a majority is available, but not all voters, so one more failure may stop the table. Use this
-/// as a readiness check, not as a liveness check: a restart fixes none of these states. The same holds for the lock store once it is used.
+/// table yet, or no majority of its voters. Degraded: a majority is available, but not all voters, so one more failure may stop the table. A table that
+/// only waits for nodes that have not started yet also counts as degraded. Use this as a readiness check, not as a liveness check: a restart fixes none
+/// of these states. The same holds for the lock store once it is used.
 /// </remarks>
 internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
 {

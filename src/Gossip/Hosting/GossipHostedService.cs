@@ -28,8 +28,8 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     public bool IsMine => _other is null;
 
     /// <summary>
-    /// Whether the node stops before all other services do. Without its own port it can be reached only while the web server listens, and it needs
-    /// the other nodes to leave: one of them may have to replace it as a voter.
+    /// Whether the node stops before all other services do. A node without its own port can be reached only while the web server listens. It must be
+    /// reachable while it leaves, because another node may have to replace it as a voter.
     /// </summary>
     public bool StopsFirst { get; set; }
 

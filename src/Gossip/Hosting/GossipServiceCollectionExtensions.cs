@@ -69,7 +69,8 @@ public static class GossipServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="stopAsync">
-    /// Stops the component. The host calls it before it stops the web server, if other nodes reach this one only there. The usual stop follows.
+    /// Stops the component. The host calls it before it stops the web server, if other nodes reach this node only through the web server. The
+    /// component's usual stop still runs afterwards.
     /// </param>
     /// <returns>The service collection.</returns>
     [EditorBrowsable(EditorBrowsableState.Never)] // for libraries; applications need AddGossip
@@ -130,7 +131,7 @@ public static class GossipServiceCollectionExtensions
             var node = new GossipNode(
                 provider.GetRequiredService<IOptions<GossipOptions>>().Value,
                 provider.GetService<ILoggerFactory>(),
-                TimeProvider.System, // a registered one belongs to the application, and may stand still in its tests
+                TimeProvider.System, // not the application's registered TimeProvider, which may stand still in its tests
                 provider.GetService<IMeterFactory>());
             foreach (var handler in provider.GetServices<ScopedHandler>())
             {

@@ -6,10 +6,13 @@ namespace Gossip.Hosting;
 /// <summary>Keeps a cache in the store of the cluster. The synchronous methods block their thread.</summary>
 internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistributedCache
 {
-    /// <summary>The keys of a cache begin with this, so that they meet no others.</summary>
+    /// <summary>The keys of a cache begin with this, so that they do not collide with other keys in the store.</summary>
     private const string Prefix = "cache/";
 
-    /// <summary>Before the content: the sliding time, the absolute end, and the last write, each as ticks, and 0 for none.</summary>
+    /// <summary>
+    /// The size of the header before a cached value: sliding expiration, absolute expiration and time of the last write. Each is in ticks, or 0 for
+    /// none.
+    /// </summary>
     private const int HeaderSize = 3 * sizeof(long);
 
     /// <summary>How long an entry without an expiration stays. The store is small, and entries that stay for ever would fill it.</summary>
@@ -60,7 +63,7 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
             return null; // the clock of the store stands still while no majority runs, so the store may still have the entry
         }
 
-        if (sliding > TimeSpan.Zero && Math.Abs(age) > sliding.Ticks / 10) // not a write for each read
+        if (sliding > TimeSpan.Zero && Math.Abs(age) > sliding.Ticks / 10) // renews only after a tenth of the sliding time, so most reads cause no write
         {
             await WriteAsync(key, value, sliding, end, entry.Version, token).ConfigureAwait(false);
         }

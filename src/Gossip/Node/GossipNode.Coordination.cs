@@ -14,7 +14,7 @@ public sealed partial class GossipNode : ICoordinationNode
     ICoordination ICoordinationNode.Coordination => Coordination;
 
     Task<ClusterView> ICoordinationNode.WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
-        WaitForViewAsync(view => view.Version > 0 && condition(view), cancellationToken); // the first view has no version, and the node no table yet
+        WaitForViewAsync(view => view.Version > 0 && condition(view), cancellationToken); // skips view 0, when the table is not open yet
 
     void ICoordinationNode.Report(NodeEvent happened) => Hooks.Publish(happened);
 
@@ -23,7 +23,7 @@ public sealed partial class GossipNode : ICoordinationNode
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     internal ICoordination Coordination => Runtime.Coordination ?? throw NoTable();
 
-    /// <summary>Gets the recovery of the lock store, for operators. It continues locks and store when too many of their voters are lost.</summary>
+    /// <summary>Gets the recovery of the lock store, for operators. It makes locks and store usable again when too many of their voters are lost.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table, or takes no part in locks and store.</exception>
     public TableRecovery CoordinationRecovery => new(Runtime.Coordination is not { } coordination ? throw NoTable() : coordination.Host?.Agreement
@@ -34,7 +34,10 @@ public sealed partial class GossipNode : ICoordinationNode
     /// table, see <see cref="GetTableStatusAsync"/>.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The status. Null while this node takes no part in locks and store: no node has used them yet, or only other nodes have.</returns>
+    /// <returns>
+    /// The status. Null while this node takes no part in locks and store: no node has used them yet, or this node cannot vote and has not used them
+    /// itself.
+    /// </returns>
     /// <exception cref="GossipStateException">The node does not run.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     public async Task<TableStatus?> GetCoordinationStatusAsync(CancellationToken cancellationToken = default)

@@ -19,7 +19,7 @@ public sealed partial class GossipNode
     /// The type of events: a type derived from <see cref="NodeEvent"/>, or <see cref="NodeEvent"/> itself for all events.
     /// </typeparam>
     /// <param name="hook">The function. Its token fires when the hook is removed.</param>
-    /// <returns>A registration that removes the hook when it is disposed. A running call is finished.</returns>
+    /// <returns>A registration that removes the hook when it is disposed. A call that is already running runs to its end.</returns>
     public IDisposable Hook<TEvent>(Func<TEvent, CancellationToken, ValueTask> hook)
         where TEvent : NodeEvent
     {

@@ -31,11 +31,10 @@ public sealed partial class GossipNode
     /// <param name="timeProvider">The clock. Default: the clock of the system.</param>
     /// <param name="cancellationToken">Cancels the start, and closes everything.</param>
     /// <returns>
-    /// The node, after it joined through a seed or tried all seeds. After a join, it and the members that its seed knows know each other. In clusters
-    /// of more than 32 members, some learn of it a moment later.
+    /// The node, after it joined through a seed or tried all seeds. After a join, the node knows the members in its seed's view, and they know the
+    /// node. In clusters of more than 32 members, some learn of it a moment later.
     /// </returns>
-    /// <exception cref="GossipOptionsException">An option is not valid.</exception>
-    /// <exception cref="MetadataLimitException">The tags and metadata in the options exceed a limit.</exception>
+    /// <exception cref="GossipOptionsException">An option is not valid, or the tags and metadata in the options exceed a limit.</exception>
     /// <exception cref="GossipBindException">The port is in use, or the address does not belong to this machine.</exception>
     /// <exception cref="GossipAddressException">No address to advertise was found.</exception>
     /// <exception cref="SeedUnresolvableException">No seed's host name can be resolved (see <see cref="GossipOptions.SeedsMustResolve"/>).</exception>
@@ -52,15 +51,15 @@ public sealed partial class GossipNode
     }
 
     /// <summary>
-    /// Joins a cluster through the given addresses, at any time. A node that left then gets a new generation. The node keeps trying the addresses,
-    /// like seeds.
+    /// Joins a cluster through the given addresses, at any time. If the node has left its cluster, it gets a new generation. The node keeps trying the
+    /// addresses, like seeds.
     /// </summary>
     /// <param name="addresses">
     /// The addresses of other nodes, in any format of <see cref="GossipAddress"/>. The addresses behind a name are tried in short intervals until one
     /// accepts the node.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The result for each address. No failure throws.</returns>
+    /// <returns>The result for each address. A failed join is reported there, not thrown.</returns>
     /// <exception cref="GossipAddressException">An address is malformed. No address was tried.</exception>
     /// <exception cref="GossipStateException">The node is neither running nor left.</exception>
     public async Task<IReadOnlyList<JoinResult>> JoinAsync(IEnumerable<string> addresses, CancellationToken cancellationToken = default)
@@ -82,7 +81,7 @@ public sealed partial class GossipNode
         }
         catch (GossipStateException)
         {
-            // The node stopped meanwhile. The results contain that.
+            // The node stopped meanwhile. The results of the joins are still returned.
         }
 
         return results;
@@ -124,7 +123,7 @@ public sealed partial class GossipNode
     /// leaves the cluster, and closes its connections. Unfinished work is reported as timed out or aborted.
     /// </summary>
     /// <remarks>A second call waits for the first. If a handler of this node calls it, the shutdown does not wait for that handler.</remarks>
-    /// <param name="cancellationToken">Ends the time limit now.</param>
+    /// <param name="cancellationToken">Cuts the shutdown short, as if its time limit had passed.</param>
     /// <returns>A task that completes when everything is closed.</returns>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
@@ -168,7 +167,7 @@ public sealed partial class GossipNode
     public void Dispose() => Task.Run(() => StopAsync()).GetAwaiter().GetResult();
 
     /// <summary>
-    /// Starts a node that <see cref="Create"/> created. A node can be started only once, unless it could not open its port or read its options.
+    /// Starts a node that <see cref="Create"/> created. A node can be started only once. A start that failed before the node opened its port can be repeated.
     /// </summary>
     /// <param name="cancellationToken">Cancels the start, and closes everything.</param>
     /// <returns>A task that completes when the node joined through a seed, or tried all seeds.</returns>

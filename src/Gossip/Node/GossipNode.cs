@@ -83,7 +83,7 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The current status.</returns>
-    /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     public async Task<TableStatus> GetTableStatusAsync(CancellationToken cancellationToken = default)
     {
@@ -104,7 +104,7 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     public GossipKeys Keys { get; }
 
     /// <summary>
-    /// Gets the protocol version that the node writes now: the highest that all members read. It rises when the last member was upgraded.
+    /// Gets the protocol version that the node writes now: the highest that all members read. It rises once all members have been upgraded.
     /// </summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     public int ProtocolVersion => Runtime.Identity.Version;
@@ -114,7 +114,7 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The score.</returns>
-    /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
     public Task<int> GetHealthScoreAsync(CancellationToken cancellationToken = default) =>
         Active("GetHealthScoreAsync").Pump.CallAsync((engine, _) => engine.AwarenessScore, cancellationToken);
 

@@ -9,7 +9,8 @@ namespace Gossip.Node;
 internal sealed class NodeIdentity
 {
     /// <summary>
-    /// The largest random step of the generation, about 18 minutes. Two generations within that time would collide only in the same microsecond.
+    /// The largest random step of the generation, about 18 minutes. Generations count microseconds, so two generations in that range are very unlikely
+    /// to be equal.
     /// </summary>
     private const ulong MaxLeap = 1UL << 30;
 
@@ -66,8 +67,8 @@ internal sealed class NodeIdentity
         options.HasSeedProviders || options.Seeds.Any(static seed => GossipAddress.Parse(seed) is { IsService: true } or { Ip: null, Web: null });
 
     /// <summary>
-    /// Starts a new generation above all known ones. It adds a random number, because other nodes may not know the latest generation, and none may be
-    /// used twice.
+    /// Starts a new generation above all known ones. It adds a random number, because other nodes may not know the latest generation, and no generation
+    /// may be used twice.
     /// </summary>
     public void Renew(DateTimeOffset now, ulong above, SeededRandom random)
     {

@@ -31,7 +31,7 @@ internal sealed partial class NodeRuntime
     {
         if (Seeds.Count == 0)
         {
-            GossipLog.Alone(_logger, Seeds.Count); // also without any seeds, because their variable may not be set
+            GossipLog.Alone(_logger, Seeds.Count); // logged even without seeds, because the cause may be an unset environment variable
             return;
         }
 
@@ -71,7 +71,7 @@ internal sealed partial class NodeRuntime
     {
         if (known < Identity.Instance.Generation || _leaving)
         {
-            return; // already raised, or the node has stopped
+            return; // already raised, or the node is leaving or has left
         }
 
         Identity.Renew(_time.GetUtcNow(), above: known, _random);

@@ -79,7 +79,9 @@ internal sealed partial class NodeRuntime
         && header.KeyId == 0
         && Identity.Versions.Contains(header.Version);
 
-    /// <summary>Binds a connection that had only carried users' messages. Frames to its peer then use it.</summary>
+    /// <summary>
+    /// Associates a connection whose peer is still unknown with the member that sent this packet. Frames to that member then use the connection.
+    /// </summary>
     private void BindConnection(in PacketHeader header, ITransportConnection? connection)
     {
         if (connection is { Peer.IsNone: true } && Views.Current.Find(header.Sender.Id) is { } member && member.Instance == header.Sender)

@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip;
 
-/// <summary>Collects changes of a node's own tags and metadata. Other nodes see all of them at the same time.</summary>
+/// <summary>Collects changes of a node's own tags and metadata. Other nodes see all of them at the same time, if they fit one packet.</summary>
 public sealed class NodeUpdate
 {
     private const int ChangeField = 1;
@@ -48,7 +48,9 @@ public sealed class NodeUpdate
 
     /// <summary>Reads changes from untrusted bytes. Returns null when they are malformed, or larger than the facts of a node can be.</summary>
     /// <param name="source">The encoded changes.</param>
-    /// <param name="maxBytes">The largest size of a node's tags and metadata. A change can remove as much, and add it.</param>
+    /// <param name="maxBytes">
+    /// The largest size of a node's tags and metadata. An update may be twice as large, because it can remove all entries and add new ones.
+    /// </param>
     internal static NodeUpdate? Read(ReadOnlySpan<byte> source, int maxBytes)
     {
         if (source.Length > maxBytes * (long)FactLimits.ReplicaHeadroom)

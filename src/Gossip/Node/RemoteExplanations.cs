@@ -17,7 +17,10 @@ internal sealed class RemoteExplanations
     private const int KindField = 2;
     private const int WitnessField = 3;
 
-    /// <summary>More than a member keeps. It limits what a stranger's answer can take.</summary>
+    /// <summary>
+    /// The most accusers, and the most observations, accepted in an answer. It exceeds what a member keeps, and limits the memory for an untrusted
+    /// answer.
+    /// </summary>
     private const int MaxEntries = 64;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);

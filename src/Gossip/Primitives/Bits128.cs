@@ -3,10 +3,10 @@ using System.Globalization;
 
 namespace Gossip.Primitives;
 
-/// <summary>128 bits, for the fields of types that most code uses.</summary>
+/// <summary>A 128-bit value that replaces <c>UInt128</c> in the fields of widely used types.</summary>
 /// <remarks>
-/// The layout of <see cref="UInt128"/> may change with the version of .NET. So the compiler leaves each method out of a ReadyToRun image whose
-/// types contain one, and the program compiles it when it starts.
+/// The layout of <see cref="UInt128"/> may change with the version of .NET. So ReadyToRun does not precompile methods that use a type with such a
+/// field, and they must be JIT-compiled when the program starts.
 /// </remarks>
 internal readonly record struct Bits128(ulong High, ulong Low) : IComparable<Bits128>
 {

@@ -9,7 +9,7 @@ namespace Gossip.Primitives;
 /// </summary>
 internal static class UntrustedText
 {
-    /// <summary>The default limit in characters: as much as a node sends about an error.</summary>
+    /// <summary>The default limit in characters: the length of the longest error text that a node sends.</summary>
     public const int MaxLength = 2048;
 
     /// <summary>The limit in characters for a quote in a message, so that the message does not repeat a whole file that was given by mistake.</summary>
@@ -51,7 +51,10 @@ internal static class UntrustedText
         return clean.ToString();
     }
 
-    /// <summary>Returns the cause of an exception, or null when a message in it is not safe, because a logger writes the cause as well.</summary>
+    /// <summary>
+    /// Returns the given exception for use as an inner exception, or null when any message in its chain is not safe. Loggers write inner exceptions,
+    /// too.
+    /// </summary>
     public static Exception? Fit(Exception cause)
     {
         for (var each = cause; each is not null; each = each.InnerException)

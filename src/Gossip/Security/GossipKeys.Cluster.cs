@@ -8,7 +8,7 @@ namespace Gossip;
 public sealed partial class GossipKeys
 {
     /// <summary>
-    /// The number of members that are asked at the same time. Each answers within a round trip; more requests would only fill queues.
+    /// The largest number of members that are asked at the same time. Each answers within a round trip; more requests would only fill queues.
     /// </summary>
     private const int Concurrency = 64;
 

@@ -53,7 +53,7 @@ public sealed partial class GossipKeys
     /// <summary>Generates a random key for a cipher.</summary>
     /// <param name="cipher">The cipher.</param>
     /// <returns>
-    /// 32 random bytes in base64, for ciphers other than AES-256-GCM after the name of the cipher and a colon. Keep the key as you keep passwords:
+    /// 32 random bytes in base64. For ciphers other than AES-256-GCM, the name of the cipher and a colon come first. Keep the key as you keep passwords:
     /// with it, anyone can read and write all messages of the cluster.
     /// </returns>
     /// <exception cref="GossipKeyException">This platform does not have the cipher.</exception>

@@ -15,8 +15,8 @@ internal interface ISealedTransportOwner
     void OnKeyMismatch(in NodeEndpoint dialled);
 
     /// <summary>
-    /// Called when a node that dialled this one, and whose packets this node can open, refuses the packets of this node. That node was left out of a
-    /// change of keys.
+    /// Called when another node refuses this node's packets, although this node has opened that node's packets on the same connection. That node was left
+    /// out of a change of keys.
     /// </summary>
     void OnNotUnderstood(in NodeEndpoint from, byte keyId);
 }

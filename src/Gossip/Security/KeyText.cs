@@ -14,13 +14,13 @@ internal static class KeyText
     private const string ChaChaName = "chacha20-poly1305";
     private const int DigitsPerByte = 2;
 
-    /// <summary>What files and variables have around a key.</summary>
+    /// <summary>The white space and quotation marks that are trimmed from a key, because files and variables often add them.</summary>
     private const string Surroundings = " \t\r\n\"'";
     private static readonly SearchValues<char> HexadecimalDigits = SearchValues.Create("0123456789abcdefABCDEF");
 
     /// <summary>
-    /// The prefix that is hashed before the bytes of a key, for its id and fingerprint. It is empty for AES-256-GCM. For other ciphers it is longer
-    /// than any key, so the hash input of one cipher is never that of another.
+    /// The prefix that is hashed before the bytes of a key, for its id and fingerprint. It is empty for AES-256-GCM. For other ciphers, prefix and key
+    /// together are longer than any key alone, so the hash input of one cipher is never that of another.
     /// </summary>
     public static ReadOnlySpan<byte> Label(GossipCipher cipher) => cipher == GossipCipher.Aes256Gcm ? [] : "gossip-key-chacha20-poly1305\0"u8;
 
@@ -88,8 +88,8 @@ internal static class KeyText
     }
 
     /// <summary>
-    /// Decodes hexadecimal digits or base64. A text of hexadecimal digits only is taken for hexadecimal. A random key of 24 bytes has such a text in
-    /// base64 in one of 10^15 cases.
+    /// Decodes hexadecimal digits or base64. A text of hexadecimal digits only is taken for hexadecimal. Only one in 10^15 random 24-byte keys has a
+    /// base64 text that looks hexadecimal.
     /// </summary>
     private static bool TryDecode(ReadOnlySpan<char> text, Span<byte> bytes, out int size)
     {

@@ -28,7 +28,7 @@ internal enum SealVerdict
 /// </summary>
 internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessions) : IDisposable
 {
-    /// <summary>The replay window of datagrams: the number of a sender's packets by which the network may delay a datagram.</summary>
+    /// <summary>The replay window of datagrams: a datagram is dropped when it is this many packets behind the newest one from its sender.</summary>
     private const int DatagramWindow = 1024;
 
     /// <summary>

@@ -40,7 +40,7 @@ internal sealed class PacketSealer(SealScope scope, SealPath path, uint boot) : 
     }
 
     /// <summary>
-    /// Opens a packet that this lane sealed and that was not sent, so that its sender can be informed. Returns false when its key was removed
+    /// Opens a packet that this sealer sealed and that was not sent, so that its sender can be informed. Returns false when its key was removed
     /// meanwhile.
     /// </summary>
     public bool TryReopen(KeyRing ring, ReadOnlySpan<byte> packet, Span<byte> destination)

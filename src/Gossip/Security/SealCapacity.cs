@@ -1,6 +1,6 @@
 namespace Gossip.Security;
 
-/// <summary>The number of senders whose sessions are kept, for datagrams and for streams.</summary>
+/// <summary>The largest number of sender sessions that are kept, for datagrams and for streams.</summary>
 internal readonly record struct SealCapacity(int Datagram, int Stream)
 {
     /// <summary>A member has two sessions during a change of keys and after a restart.</summary>

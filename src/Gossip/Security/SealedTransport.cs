@@ -116,7 +116,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     /// <summary>
     /// Binds a connection to a peer only when it comes from the peer's own address. A seal does not say which connection its frame belongs to. An
     /// attacker could replay a recorded frame on a connection of its own, and would then receive everything that is sent to the frame's author. A web
-    /// address does not tell where the peer's own connections come from. To a peer that has no other address, this node therefore dials a connection.
+    /// address does not tell where the peer's own connections come from. So when a peer has only a web address, this node dials its own connection to it.
     /// </summary>
     public void BindConnection(ITransportConnection connection, in NodeEndpoint peer)
     {

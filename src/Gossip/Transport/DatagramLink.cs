@@ -12,7 +12,7 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
     private const int ReceiveBufferSize = 64 * 1024;
 
     /// <summary>
-    /// The number of cached addresses. It exceeds the number of peers that a node sends to within some minutes. A full cache is cleared, because
+    /// The largest number of cached addresses. It exceeds the number of peers that a node sends to within some minutes. A full cache is cleared, because
     /// entries are cheap to create.
     /// </summary>
     private const int MaxCachedAddresses = 8192;
@@ -102,7 +102,7 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
         }
         catch (SocketException)
         {
-            // The receiver then checks for cancellation after WakePatience.
+            // The receiver then checks for cancellation after WakeTimeout.
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
         {
             counters.DatagramsDropped.Add();
 
-            // A full buffer is packet loss, as networks have it. Resets and unreachable addresses are evidence about the peer. All other errors are
+            // A full buffer counts as ordinary packet loss. Resets and unreachable addresses are evidence about the peer. All other errors are
             // about this host.
             if (error.SocketErrorCode is not (SocketError.WouldBlock or SocketError.NoBufferSpaceAvailable
                 or SocketError.ConnectionReset or SocketError.ConnectionRefused

@@ -146,7 +146,9 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         }
     }
 
-    /// <summary>Takes all queued frames. Call <see cref="Release"/> after writing them. The result is empty when the queue is closed.</summary>
+    /// <summary>
+    /// Takes all queued frames. Call <see cref="Release"/> after writing them. The result is empty when the queue is aborted, or closed and drained.
+    /// </summary>
     public ReadOnlyMemory<byte> Take()
     {
         lock (_gate)

@@ -26,7 +26,7 @@ internal interface ITransportSink
     /// </summary>
     ValueTask OnFrameAsync(ITransportConnection connection, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken);
 
-    /// <summary>Called when a connection has ended. <paramref name="error"/> is null when it was closed in order.</summary>
+    /// <summary>Called when a connection has ended. <paramref name="error"/> is null when it was closed normally.</summary>
     void OnDisconnected(ITransportConnection connection, Exception? error);
 
     /// <summary>Called for each frame that was not sent, because the dial failed or the connection broke before.</summary>

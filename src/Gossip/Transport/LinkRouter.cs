@@ -5,7 +5,7 @@ namespace Gossip.Transport;
 
 /// <summary>
 /// Decides whether a peer is dialled by its socket address or by its URL. When a peer has both, the socket address is tried first. When only the URL
-/// worked, it comes first for a minute, so that a blocked port does not delay each dial.
+/// worked, the socket address is skipped for a minute, so that a blocked port does not delay each dial.
 /// </summary>
 internal sealed class LinkRouter(LinkDialer sockets, LinkDialer web, TransportOptions limits)
 {
@@ -13,7 +13,8 @@ internal sealed class LinkRouter(LinkDialer sockets, LinkDialer web, TransportOp
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The number of blocked ports that are remembered. It exceeds the number of connections. A full memory is cleared, which costs some slow dials.
+    /// The largest number of blocked ports that are remembered. It exceeds the usual number of connections. At the limit, all are forgotten, which costs
+    /// some slow dials.
     /// </summary>
     private const int MaxRemembered = 4096;
 

@@ -124,7 +124,7 @@ internal static class PortBinder
         }
         catch (SocketException)
         {
-            // Some systems refuse a size that others reduce. Their default is used then.
+            // Some systems refuse a size above their limit instead of reducing it. The default size then applies.
         }
     }
 

@@ -24,7 +24,8 @@ internal sealed class LookupException(string problem, Exception? cause = null) :
 internal sealed class SeedResolver(HostLookup? lookup = null, ServiceLookup? services = null)
 {
     /// <summary>
-    /// The number of endpoints that are used. A DNS answer can hold thousands, but a node that knows this many seeds soon knows all members.
+    /// The largest number of endpoints that are used for one address. A DNS answer can hold thousands, but a node that knows this many seeds soon knows
+    /// all members.
     /// </summary>
     public const int MaxEndpoints = 256;
 

@@ -61,7 +61,7 @@ internal sealed record TransportOptions
     /// <summary>The timeout of an accepted connection's handshake, and then of its first complete frame.</summary>
     public TimeSpan FirstFrameTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time that a connection that was closed in order waits for the peer to close its side.</summary>
+    /// <summary>The time that a normally closed connection waits for the peer to close its side.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The shortest of the timeouts that close a connection without activity.</summary>

@@ -21,7 +21,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
     private const ulong MaxField = (1UL << 29) - 1; // protobuf's limit
 
     private readonly ReadOnlySpan<byte> _buffer = buffer;
-    private int _position; // the end of the buffer after malformed input
+    private int _position; // moves to the end of the buffer when the input is malformed
     private int _start; // of the current field
 
     /// <summary>The position behind the last field.</summary>

@@ -65,10 +65,10 @@ internal sealed class SiloClusteringValidator(
     IOptions<ClusterMembershipOptions> membership)
     : ClusteringOptionsValidator(options, cluster, checks)
 {
-    /// <summary>Several times the pause of the table after the loss of its coordinator.</summary>
+    /// <summary>The lowest <c>StopWithoutMajorityAfter</c>: several times as long as the table pauses after the loss of its coordinator.</summary>
     private static readonly TimeSpan ShortestStop = TimeSpan.FromSeconds(1);
 
-    /// <summary>The silo's address takes one of the places for tags and metadata. Its value follows when the silo knows its address.</summary>
+    /// <summary>Adds the metadata key of the silo's address, so that it counts towards the limit of tags and keys. Its value is set at the start.</summary>
     protected override void Prepare() => Options.Metadata.TryAdd(SiloTags.SiloKey, "");
 
     protected override void Check(List<string> failures)

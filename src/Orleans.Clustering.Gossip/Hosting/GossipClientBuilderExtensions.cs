@@ -61,6 +61,6 @@ public static class GossipClientBuilderExtensions
         return builder;
     }
 
-    /// <summary>Orleans' default is a minute. In a rolling restart a client would run out of gateways, and a read of the table is cheap here.</summary>
+    /// <summary>With Orleans' default of a minute, a client would run out of gateways in a rolling restart. Reading this table often is cheap.</summary>
     private static void RefreshOften(GatewayOptions options) => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2);
 }

@@ -13,7 +13,7 @@ namespace Orleans.Clustering.Gossip;
 /// </remarks>
 internal static class DeathProof
 {
-    /// <summary>The time in which a host answers. Windows repeats a refused attempt for two seconds before it reports the refusal.</summary>
+    /// <summary>The longest wait for a host's answer. Windows repeats a refused attempt for two seconds before it reports the refusal.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(OperatingSystem.IsWindows() ? 3 : 1);
 
     /// <summary>Gets the endpoints at which other processes reach a silo: its silo port, and its gossip port or its web server.</summary>

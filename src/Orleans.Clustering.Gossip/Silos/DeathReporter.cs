@@ -11,7 +11,8 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 /// <remarks>
 /// Silos report in the order of their addresses, two at a time, because two votes are enough. A silo repeats its check until Orleans' view shows the
-/// death: Orleans only queues reports and drops one that meets a concurrent write, and the process of a paused silo may end later.
+/// death. One check is not enough: Orleans queues reports, and drops a report that conflicts with another write. Also, the process of a paused silo may end
+/// later.
 /// </remarks>
 internal sealed partial class DeathReporter(
     SiloNode silo, DeathVotes votes, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger) : SiloTask
@@ -27,7 +28,7 @@ internal sealed partial class DeathReporter(
     /// <summary>The longest time between two checks of the first pair. A check leaves a connection in the queue of a paused silo.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(4);
 
-    /// <summary>The time in which the table answers if there is a majority.</summary>
+    /// <summary>The longest wait for the table. Without an answer by then, this silo assumes that there is no majority.</summary>
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -98,8 +99,8 @@ internal sealed partial class DeathReporter(
         silo.Node.View.Present.Count(member => member.Instance != lost.Instance && SiloTags.SiloOf(member) is { } other && silo.Silo is not null && other.CompareTo(silo.Silo) < 0);
 
     /// <summary>
-    /// Whether gossip's verdict is the same as before. A node that comes back raises its incarnation. One with another generation has restarted, unless
-    /// it still has the same silo.
+    /// Whether gossip's verdict is the same as before. A node that comes back raises its incarnation. A node with another generation has restarted, so its old
+    /// silo is still dead, unless the node reports the same silo address.
     /// </summary>
     private bool IsStill(global::Gossip.ClusterMember lost) => silo.Node.View.Find(lost.Id) is not { } member
         || (member.Instance == lost.Instance

@@ -7,7 +7,7 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Chooses the endpoints of a silo for development: gossip is bound to loopback, and no endpoint is configured. The silo then listens on loopback, at
+/// Chooses the endpoints of a silo for development, if gossip is bound to loopback and no endpoint is configured. The silo then listens on loopback, at
 /// Orleans' default ports or the next free ones, so that several silos can run on one machine.
 /// </summary>
 internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOptions>> configuration, IServiceProvider services) : IPostConfigureOptions<EndpointOptions>, IDisposable

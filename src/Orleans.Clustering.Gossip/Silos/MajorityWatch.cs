@@ -23,7 +23,7 @@ internal sealed partial class MajorityWatch(SiloNode silo, IServiceProvider serv
     /// <summary>Gets the longest <see cref="GossipClusteringOptions.StopWithoutMajorityAfter"/> that ends a silo before others may activate its grains.</summary>
     public static TimeSpan Longest(GossipClusteringOptions options, ClusterMembershipOptions orleans)
     {
-        // The first missed probe can begin with the cut, and a cut can make it fail at once.
+        // One probe is not counted: the first one can begin just as the silo is cut off, and fail without waiting for its timeout.
         var probes = orleans.MinProbeTimeout.TotalSeconds * (orleans.NumMissedProbesLimit - 1);
         var earliest = options.ReportDeaths ? Math.Min(probes, options.ReportDeathsAfter.TotalSeconds) : probes;
         return TimeSpan.FromSeconds(Math.Min(earliest, TimeSpan.SecondsPerDay)) - EndingTime;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Reports whether the silo is active. A web server that starts beside the silo answers probes earlier.</summary>
+/// <summary>Reports whether the silo is active. A web server that starts beside the silo answers readiness probes before the silo is active.</summary>
 internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo) : IHealthCheck
 {
     /// <summary>The name of the check.</summary>

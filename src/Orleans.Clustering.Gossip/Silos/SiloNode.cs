@@ -14,13 +14,14 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthCheckParticipant
 {
     /// <summary>
-    /// The stage of Orleans' listeners: before the silo needs the table, and after its last write, which happens in the following stage.
+    /// The lifecycle stage of Orleans' listeners. It starts before the silo needs the table. It stops after the silo's last write, which happens when the next
+    /// higher stage stops.
     /// </summary>
     private const int Stage = ServiceLifecycleStage.RuntimeInitialize - 1;
 
     /// <summary>
-    /// The share of the start's time in which a killed silo may still count as alive. By default that is 15 s, which is longer than the detection of
-    /// its death takes.
+    /// The share of <c>InitializationTimeout</c> for which this silo waits while a killed silo at its address still counts as alive. By default that is 15 s,
+    /// which is longer than the detection of its death takes.
     /// </summary>
     private const double DeadPredecessorShare = 0.25;
 

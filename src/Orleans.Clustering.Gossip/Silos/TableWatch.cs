@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed partial class TableWatch(SiloNode silo, IServiceProvider services, ILogger<TableWatch> logger) : SiloTask
 {
-    /// <summary>The time that Orleans' own message about a change may take. With it, a silo reads nothing in normal operation.</summary>
+    /// <summary>The wait for Orleans' own message about a change. That message normally arrives in time, so no extra read is needed.</summary>
     private static readonly TimeSpan Delivery = TimeSpan.FromMilliseconds(250);
 
     protected override async Task RunAsync()
@@ -24,7 +24,7 @@ internal sealed partial class TableWatch(SiloNode silo, IServiceProvider service
 
     /// <summary>
     /// Reads the table until Orleans knows the version. Two reads are enough: Orleans joins a read that is under way, which may have begun before the
-    /// version existed. If the second one returns less, a new table has replaced the one with that version.
+    /// version existed. If the second read returns a lower version, a new table has replaced the one with that version.
     /// </summary>
     internal async Task ReadAsync(IClusterMembershipService orleans, MembershipVersion version)
     {
@@ -32,7 +32,7 @@ internal sealed partial class TableWatch(SiloNode silo, IServiceProvider service
         {
             try
             {
-                await orleans.Refresh(default, Stopping).ConfigureAwait(false); // one read: a version to wait for would have to come
+                await orleans.Refresh(default, Stopping).ConfigureAwait(false); // reads once: given a version, Orleans would wait for it, perhaps for ever
                 reads++;
             }
             catch (Exception e) when (!Stopping.IsCancellationRequested)

@@ -4,8 +4,8 @@ using Orleans.LeaseProviders;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Orleans' leases in the cluster's store: entries that end by themselves. The version of the entry is the token. The store may keep an entry longer than
-/// its time, and never shorter, and the holder counts from before its request. So no two silos hold a lease at the same time.
+/// Orleans' leases in the cluster's store: entries that end by themselves. The version of the entry is the token. The store may keep an entry longer than its
+/// time to live, but never shorter. The holder measures that time from before it sent its request. So no two silos hold a lease at the same time.
 /// </summary>
 internal sealed class GossipLeaseProvider(SiloStore store) : ILeaseProvider
 {

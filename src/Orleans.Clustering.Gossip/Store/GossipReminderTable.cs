@@ -37,7 +37,7 @@ internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
     private async Task<IEnumerable<ReminderEntry>> ListAsync(string prefix) =>
         (await ReportAsync(store.Entries.ListAsync(prefix)).ConfigureAwait(false)).Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null).OfType<ReminderEntry>();
 
-    /// <summary>Throws Orleans' exception for reminders, because it reaches grains on other silos unchanged.</summary>
+    /// <summary>Converts errors of the store to Orleans' <c>ReminderException</c>, because that type reaches grains on other silos unchanged.</summary>
     private static async Task<T> ReportAsync<T>(Task<T> call)
     {
         try

@@ -5,8 +5,8 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Converts a reminder to an entry of the store. The key is <c>orleans/reminders/HASH/NAME/GRAIN</c> with the hash that Orleans divides among silos, so
-/// a range of hashes has few prefixes. The value is the start and the period as text.
+/// Converts a reminder to an entry of the store. The key is <c>orleans/reminders/HASH/NAME/GRAIN</c>. Orleans assigns ranges of grain hashes to silos, so the
+/// hash comes first, and a silo can list its range by a prefix. The value is the start and the period as text.
 /// </summary>
 internal static class ReminderRow
 {
@@ -27,7 +27,7 @@ internal static class ReminderRow
         return begin < end ? All + digits[..digits.AsSpan().CommonPrefixLength(Digits(end))] : All;
     }
 
-    /// <summary>Whether the hash is in (begin, end], or in the rest of the ring when begin is not less than end.</summary>
+    /// <summary>Whether the hash is in (begin, end]. The range wraps around when begin is not less than end.</summary>
     public static bool IsBetween(uint hash, uint begin, uint end) => begin < end ? hash > begin && hash <= end : hash > begin || hash <= end;
 
     public static string ValueOf(ReminderEntry entry) => string.Create(CultureInfo.InvariantCulture, $"{DateTime.SpecifyKind(entry.StartAt, DateTimeKind.Utc):O} {entry.Period:c}");

@@ -15,8 +15,8 @@ namespace Orleans.Clustering.Gossip;
 /// result. A write without an answer throws, because it may have happened. Later writes about this silo's own end are not sent.
 /// </para>
 /// <para>
-/// Those return true to this silo alone, because it only deactivates its grains when it counts as stopping, and repeats any other answer for minutes. No
-/// other silo learns of such a write: Orleans does not announce it, and it creates no version, for which others would wait. Silos that start later
+/// These skipped writes return true. Orleans deactivates the silo's grains only once the silo counts as stopping, and retries a failed write for minutes. No
+/// other silo learns of such a write: Orleans does not announce it, and the write creates no version that other silos would wait for. Silos that start later
 /// detect this silo's death as after a crash.
 /// </para>
 /// </remarks>

@@ -21,7 +21,10 @@ internal sealed class Acceptor(AcceptorId self)
     /// <summary>The acceptor accepts nothing below this ballot.</summary>
     public Ballot PromisedBallot { get; private set; }
 
-    /// <summary>The value in a lost register that the acceptor gave up, because it votes for a successor or does not vote in one.</summary>
+    /// <summary>
+    /// The acceptor's last value in a lost register. It gave that register up to vote for a successor, or because its node follows a successor without
+    /// voting.
+    /// </summary>
     public RegisterValue? Before { get; private set; }
 
     /// <summary>The ballot in which that value was accepted.</summary>
@@ -31,7 +34,7 @@ internal sealed class Acceptor(AcceptorId self)
     public LeaveRecord? Followed { get; private set; }
 
     /// <summary>
-    /// The value that a proposer left here for the time when this acceptor becomes a voter. It is not durable, because it can be requested again.
+    /// The value that a proposer sent in advance, before this acceptor becomes a voter. It is not durable, because it can be requested again.
     /// </summary>
     public RegisterValue? Staged { get; private set; }
 
@@ -50,7 +53,7 @@ internal sealed class Acceptor(AcceptorId self)
     public bool IsVoter => Value is not null && (MatchesAnyVoter || Value.Configuration.Contains(VoterId));
 
     /// <summary>
-    /// Whether the acceptor answers for any place in the list. Where bootstrap nodes are only counted, each proposer chooses the place of this
+    /// Whether the acceptor answers for any place in the list. When only the number of bootstrap nodes is configured, each proposer chooses the place of this
     /// acceptor.
     /// </summary>
     private bool MatchesAnyVoter => Value?.Configuration.Epoch == 0 && _bootstrapVoterId == Self;
@@ -73,11 +76,13 @@ internal sealed class Acceptor(AcceptorId self)
     /// creates the successor. It then never returns to the lost register.
     /// </summary>
     /// <remarks>
-    /// The place does not identify a store. So the owner must not let a node that lost its store take the place again, because the lost store may
+    /// The place does not identify a store. So the caller must not let a node that lost its store take the place again, because the lost store may
     /// have voted. A store that promised nothing for a list can leave it for another list.
     /// </remarks>
     /// <param name="bootstrapList">The identity of the list.</param>
-    /// <param name="voter">The place in the list. <see cref="Self"/> when the acceptor votes for any place. Its proposers then use only one.</param>
+    /// <param name="voter">
+    /// The place in the list. <see cref="Self"/> when the acceptor votes for any place. Each proposer then uses only one place for this acceptor.
+    /// </param>
     /// <param name="value">The empty register of that list.</param>
     /// <param name="lost">The register that this node considers lost. None for a first register.</param>
     /// <returns>The record to make durable. Null when the store belongs to another register, or already voted for this list.</returns>
@@ -101,8 +106,8 @@ internal sealed class Acceptor(AcceptorId self)
     }
 
     /// <summary>
-    /// Records the register of the acceptor's node while the acceptor has no value of it. So the node creates no other register when it starts before
-    /// the voters.
+    /// Records which register the node uses, while its acceptor has no value of that register. If the node restarts before the voters do, this record
+    /// keeps it from creating another register.
     /// </summary>
     /// <returns>The record to make durable, or null when nothing changed.</returns>
     public AcceptorRecord? Join(Lineage lineage, Configuration configuration)
@@ -144,7 +149,7 @@ internal sealed class Acceptor(AcceptorId self)
                 break;
             case LeaveRecord leave:
                 Followed = leave;
-                if (Value?.Configuration.Epoch > 0) // a vote for a successor can still be requested, by the node that completes its creation
+                if (Value?.Configuration.Epoch > 0) // a vote in epoch 0 is kept: the node that completes the successor may still request it
                 {
                     (Before, BeforeBallot) = (Value, AcceptedBallot);
                     (Value, AcceptedBallot, PromisedBallot) = (null, Ballot.None, Ballot.None);
@@ -154,7 +159,9 @@ internal sealed class Acceptor(AcceptorId self)
             case BindRecord bind:
                 (_bootstrapList, _bootstrapVoterId) = (bind.BootstrapList, bind.VoterId);
                 (Before, BeforeBallot) = Value?.Configuration.Epoch > 0 ? (Value, AcceptedBallot) : (Before, BeforeBallot);
-                PromisedBallot = Value?.Configuration.Epoch == 0 ? PromisedBallot : Ballot.None; // a promise for an earlier list is kept, so the store never counts as one that may return to that list
+
+                // Keeps the promise made for an earlier list: a store without a promise could switch lists, and return to that one.
+                PromisedBallot = Value?.Configuration.Epoch == 0 ? PromisedBallot : Ballot.None;
                 Hold(bind.Value, Ballot.None);
                 break;
             case CheckpointRecord checkpoint:
@@ -195,7 +202,7 @@ internal sealed class Acceptor(AcceptorId self)
                 reply = new Report(AcceptedBallot, Value.Position, query.WantsDelta ? _history.Since(query.Known, Value) : null);
                 return null;
             default:
-                reply = Elsewhere(request); // stage and install requests for a bootstrap voter need a store
+                reply = Elsewhere(request); // stage and install requests must name a store, not a place in the bootstrap list
                 return null;
         }
     }
@@ -259,8 +266,8 @@ internal sealed class Acceptor(AcceptorId self)
     {
         if (Value is not { Configuration.Epoch: > 0 })
         {
-            // A bootstrap node that was left out gives up its own attempt. It forgot its promises in a register that it gave up, so it never votes
-            // there again.
+            // A bootstrap node gives up its own attempt when others created the register without it. An acceptor never returns to a register that it gave
+            // up, because it forgot its promises there.
             return value.Lineage.Incarnation != Before?.Lineage.Incarnation
                 && (Followed is not { Lineage: var followed } || value.Lineage.Incarnation == followed.Incarnation || value.Lineage.Succeeds(followed));
         }

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Decides when this node may vote for a first register, and when it should have one chosen. Silence never means that there is no register. The
+/// Decides when this node may vote for a first register, and when it should propose one. Silence never means that there is no register. The
 /// configured bootstrap nodes must be present: a majority of the list, or the configured number. While a member reports an existing register, no node
 /// creates another one. Pure.
 /// </summary>
@@ -55,13 +55,17 @@ internal sealed class Bootstrap
     /// <summary>The places of the bootstrap nodes. Null when this node only waits.</summary>
     public BootstrapList? List { get; }
 
-    /// <summary>The position of this node in the list. -1 for none, and until another node agrees.</summary>
+    /// <summary>
+    /// The position of this node in the list. -1 when it is not in the list. For a derived list, also -1 until all its nodes report the same list.
+    /// </summary>
     public int OwnIndex => _isListAgreed ? _entry : -1;
 
-    /// <summary>The identity of a derived list. Empty when the list was configured.</summary>
+    /// <summary>The identity of a derived list: one that this node made by adding itself to its seeds. Empty when the list was configured.</summary>
     public Guid InferredId => _setup.Bootstrap.IsInferred && _setup.OffersVote ? _first : Guid.Empty;
 
-    /// <summary>The bootstrap nodes that should stay voters. Without this node, if no other node considers it one.</summary>
+    /// <summary>
+    /// The bootstrap nodes that should stay voters. For a derived list, this node is left out until all nodes of the list report the same list.
+    /// </summary>
     public BootstrapList? Preferred => _isListAgreed ? List : new BootstrapList(_setup.Cluster, Others);
 
     /// <summary>The reason why the bootstrap waits.</summary>
@@ -97,7 +101,7 @@ internal sealed class Bootstrap
     /// <param name="peers">The other members.</param>
     /// <param name="isBound">Whether the acceptor of this node votes for this list.</param>
     /// <param name="voters">The first voters, for <see cref="BootstrapStep.Create"/>.</param>
-    /// <param name="isProposing">Whether this node is having a first register chosen.</param>
+    /// <param name="isProposing">Whether this node is proposing a first register.</param>
     public BootstrapStep Update(long now, IReadOnlyCollection<AgreementPeer> peers, bool isBound, out ImmutableArray<AcceptorId> voters, bool isProposing = true)
     {
         voters = [];
@@ -201,7 +205,8 @@ internal sealed class Bootstrap
 
     /// <summary>
     /// Finds a bootstrap node with another list. Majorities of two lists may have no common node, so both could create a register, and only an
-    /// operator knows which list is right. During a succession, nodes with the same list may still report their first one.
+    /// operator knows which list is right. During a succession, nodes with the same list may still report the identity that the list had for the first
+    /// register.
     /// </summary>
     private string? FindRival(IReadOnlyCollection<AgreementPeer> peers)
     {
@@ -293,6 +298,6 @@ internal enum BootstrapStep
     /// <summary>Take the place in the list.</summary>
     Bind,
 
-    /// <summary>Have a first register chosen.</summary>
+    /// <summary>Propose a first register.</summary>
     Create,
 }

@@ -33,7 +33,7 @@ internal sealed class BootstrapAssignment
     /// <summary>The present stores by entry.</summary>
     public IReadOnlyDictionary<int, AcceptorId> Present => _present;
 
-    /// <summary>One of the present bootstrap nodes when there are more than entries. Else null.</summary>
+    /// <summary>One of the bootstrap nodes when there are more nodes than entries, else null. For a successor, absent nodes can count, too.</summary>
     public AgreementPeer? Surplus { get; private set; }
 
     /// <summary>The number of present nodes that try before this one.</summary>
@@ -89,8 +89,8 @@ internal sealed class BootstrapAssignment
     }
 
     /// <summary>
-    /// Whether a node counts for a successor: any node with the same numbers, even if it is disconnected, but not one that left without a durable
-    /// store.
+    /// Whether a node counts for a successor: any bootstrap node with the same <c>Expect</c> and <c>ExpectOf</c>, even if it is disconnected. A node that
+    /// left without a durable store does not count.
     /// </summary>
     private bool CountsForSuccessor(AgreementPeer peer) =>
         peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == _setup.Bootstrap.Expected && notice.ExpectOf == _setup.Bootstrap.Of && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);

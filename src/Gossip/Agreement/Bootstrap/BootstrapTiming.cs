@@ -7,8 +7,7 @@ internal sealed record BootstrapTiming
 {
     /// <summary>
     /// The time for which bootstrap nodes wait for the last ones before a majority continues. A node that restarted without its store does not know
-    /// whether a register exists, but a missing node may know, or have another list. A node that creates the register alone waits as long for its
-    /// seeds.
+    /// whether a register exists, but a missing node may know, or have another list. A node that creates the register alone waits the same time for its seeds.
     /// </summary>
     public TimeSpan Completeness { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -24,7 +23,7 @@ internal sealed record BootstrapTiming
     /// <summary>The time for a member to report what it knows. A member without a report by then does not take part in the agreement.</summary>
     public TimeSpan NoticeTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The time that each bootstrap node gives to the previous one on the list to try alone.</summary>
+    /// <summary>The time that a bootstrap node waits for each present node before it in the list, so that one node proposes at a time.</summary>
     public TimeSpan Stagger { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The time for which a node without options and without the default port looks for the node at that port.</summary>

@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox outbox)
 {
-    /// <summary>A time that has always passed.</summary>
+    /// <summary>A deadline that is always in the past.</summary>
     private const long AtOnce = 0;
 
     /// <summary>The first tag of reads. Tags of the proposer on the same node are lower, so the tag of a reply identifies its receiver.</summary>
@@ -138,7 +138,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         _againAt = long.MaxValue;
     }
 
-    /// <summary>Handles the end of the round. Returns its chosen value, if it was sent. A result of another register is ignored.</summary>
+    /// <summary>Handles the end of the round. Returns the chosen value, if the answer contains it. A result of another register is ignored.</summary>
     public RegisterValue? OnConfirmed(ProposalAnswer answer, RegisterId register)
     {
         _confirming = false;

@@ -9,11 +9,12 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, SeededRandom random, ClientOutbox outbox)
 {
-    /// <summary>The number of redirections without a pause. It prevents a loop between nodes that name each other, or that are all down.</summary>
+    /// <summary>The largest number of redirections without a pause. It prevents a loop between nodes that name each other, or that are all down.</summary>
     private const int MaxHops = 3;
 
     /// <summary>
-    /// How much longer a silent coordinator is waited for with each change that waits. A burst of hundreds can take a second where the processor is busy.
+    /// The time that a silent coordinator gets for each waiting change, before another voter is asked to take over. A burst of hundreds can take a second
+    /// where the processor is busy.
     /// </summary>
     private static readonly long BurstTicks = TimeSpan.FromMilliseconds(4).Ticks;
 
@@ -76,7 +77,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     }
 
     /// <summary>
-    /// Follows a later epoch in an answer. An answer may be late, from a replaced register, and only the owner decides which register to follow.
+    /// Follows a later epoch that an answer names, but not another register. A late answer may come from a replaced register, and only the engine decides
+    /// which register to follow.
     /// </summary>
     private void FollowEpoch(long now, RegisterId register, Configuration configuration)
     {
@@ -267,7 +269,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     {
         asked.Hops = 0;
 
-        // A coordinator that has decided other changes since, or got many together, still works: it is overloaded, or a message was lost. A takeover
+        // A coordinator that has decided other changes since, or received a burst of changes, still works: it is overloaded, or a message was lost. A takeover
         // would cost the voters even more.
         var isSlow = !asked.IsPausing && asked.Target == Leader && (_answeredAt > asked.SentAt || now - asked.SentAt < _asked.Count * BurstTicks);
         if (!asked.IsPausing)
@@ -356,7 +358,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         /// <summary>When the change was last sent.</summary>
         public long SentAt { get; set; }
 
-        /// <summary>Whether the change waits after a busy answer, and no node has it.</summary>
+        /// <summary>Whether the change pauses because a proposer was busy or was not the coordinator. No node has the change meanwhile.</summary>
         public bool IsPausing { get; set; }
 
         public bool InsistNext { get; set; }

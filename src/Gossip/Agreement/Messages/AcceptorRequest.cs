@@ -23,14 +23,15 @@ internal sealed record Prepare(Ballot Ballot, Position Known) : AcceptorRequest;
 /// <summary>Requests to accept a value (phase 2), as the difference to a value that the acceptor should have.</summary>
 /// <param name="Ballot">The ballot.</param>
 /// <param name="Next">
-/// A ballot of the same proposer that accepting also promises. It saves phase 1 of the next round (Rystsov 2018, "CASPaxos" §2.2.1).
+/// The proposer's next ballot. An acceptor that accepts the value also promises this ballot. That saves phase 1 of the next round (Rystsov 2018,
+/// "CASPaxos" §2.2.1).
 /// </param>
 /// <param name="Delta">The value.</param>
 internal sealed record Accept(Ballot Ballot, Ballot Next, ValueDelta Delta) : AcceptorRequest;
 
 /// <summary>Requests the accepted value, without any change.</summary>
 /// <param name="Known">The position of the reader's value.</param>
-/// <param name="WantsDelta">Whether to send the difference. Only one acceptor must do so.</param>
+/// <param name="WantsDelta">Whether to send the difference. The reader needs it from only one acceptor.</param>
 internal sealed record Query(Position Known, bool WantsDelta) : AcceptorRequest;
 
 /// <summary>
@@ -41,8 +42,8 @@ internal sealed record Query(Position Known, bool WantsDelta) : AcceptorRequest;
 internal sealed record Stage(Ballot Chosen, RegisterValue Value) : AcceptorRequest;
 
 /// <summary>
-/// Moves an acceptor into an epoch: with the first value of the epoch, after its seal was chosen, or with a value that was proposed there since. An
-/// acceptor that does not vote learns that its own epoch is over.
+/// Moves an acceptor into an epoch, after the seal of the previous epoch was chosen. It carries the first value of the new epoch, or a value proposed
+/// there since. An acceptor that does not vote in the new epoch learns that its own epoch is over.
 /// </summary>
 /// <param name="Accepted">The ballot of the value. None for the first value.</param>
 /// <param name="Value">The value.</param>

@@ -8,7 +8,7 @@ internal sealed record RegisterCopyRequest(bool WantsValue) : AcceptorRequest;
 /// <param name="Register">The epoch of the copy. The default value when there is none.</param>
 /// <param name="Accepted">The ballot in which it was accepted or chosen. None for the first value of an epoch.</param>
 /// <param name="Position">The position of the copy. Nowhere when there is none.</param>
-/// <param name="Height">The highest state that the member ever saw. See <see cref="IRegisterState.Height"/>.</param>
+/// <param name="Height">The greatest height (version number) of the state that the member ever saw. See <see cref="IRegisterState.Height"/>.</param>
 /// <param name="Age">The time since the member got the copy, or since its restart.</param>
 /// <param name="Configuration">The latest acceptors that the member knows.</param>
 /// <param name="Value">The value, if it was requested.</param>
@@ -16,8 +16,8 @@ internal sealed record RegisterCopy(
     RegisterId Register, Ballot Accepted, Position Position, long Height, TimeSpan Age, Configuration? Configuration, RegisterValue? Value) : AcceptorReply
 {
     /// <summary>
-    /// The rank of the copy. A higher one is later. As in phase 1, every value that was accepted in an epoch after a chosen value is based on it. The
-    /// revision alone says nothing, because attempts that were never chosen count, too.
+    /// The rank of the copy. A higher one is later. As in phase 1: once a value is chosen, every value accepted later in that epoch is based on it. The
+    /// revision alone cannot order copies, because attempts that were never chosen raise it, too.
     /// </summary>
     public (long Epoch, Ballot Ballot, long Revision) Rank => (Register.Epoch, Accepted, Position.Revision);
 }

@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 internal sealed class AcceptorResponses
 {
     /// <summary>
-    /// The factor of the patience after which an acceptor that is not asked any more counts as present again. Perhaps only one answer was lost.
+    /// An acceptor stops counting as silent when the last request to it is this many silence timeouts old. Perhaps only one answer was lost.
     /// </summary>
     private const int Memory = 3;
 
@@ -19,7 +19,9 @@ internal sealed class AcceptorResponses
 
     public int Count => _unanswered.Count;
 
-    /// <summary>Removes all other acceptors. No request would ever clear an acceptor that does not vote and whose node left or died.</summary>
+    /// <summary>
+    /// Forgets the acceptors that do not match the predicate. Otherwise, the entry of a non-voter whose node left or died would stay forever.
+    /// </summary>
     public void Keep(Func<AcceptorId, bool> isKept)
     {
         foreach (var acceptor in _unanswered.Keys)

@@ -3,7 +3,7 @@ namespace Gossip.Agreement;
 /// <summary>Passes clients' changes to this node's proposer, and creates the answers. Pure.</summary>
 internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
 {
-    /// <summary>The largest size of waiting changes in bytes: ten times a round with the largest change. Further changes get a busy answer.</summary>
+    /// <summary>The largest total size of the waiting changes in bytes: about ten times the largest change. Further changes get a busy answer.</summary>
     private const long MaxBytes = 32 * 1024 * 1024;
 
     private readonly Dictionary<long, Proposal> _open = [];

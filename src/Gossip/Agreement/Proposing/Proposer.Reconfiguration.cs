@@ -33,8 +33,8 @@ internal sealed partial class Proposer
     public RegisterValue? Opening => _phase == Phase.Installing ? _value!.Open() : null;
 
     /// <summary>
-    /// Starts a change of the voters, also instead of one that is not sealed yet. Returns false when this proposer is not the coordinator, or is
-    /// already making this change.
+    /// Starts a change of the voters, which replaces any earlier change that is not being sealed yet. Returns false when this proposer is not the
+    /// coordinator, has no chosen value, is sealing, or is already making this change. Also returns false for an invalid number of voters.
     /// </summary>
     public bool TryReconfigure(long now, ImmutableArray<AcceptorId> voters)
     {
@@ -52,7 +52,7 @@ internal sealed partial class Proposer
         return true;
     }
 
-    /// <summary>Sends the value to the new acceptors, again to those that have not answered. A node that just joined may miss the first request.</summary>
+    /// <summary>Sends or resends the value to the new acceptors that have not answered. A node that just joined may miss the first request.</summary>
     private void SendStage()
     {
         _stageAgainAt = _now + timing.StageResend.Ticks;

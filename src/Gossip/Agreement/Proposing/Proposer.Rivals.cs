@@ -6,7 +6,7 @@ internal sealed partial class Proposer
     private readonly HashSet<NodeId> _unreachable = [];
     private NodeInstance _rival;
 
-    /// <summary>Handles a node that cannot be reached. After a refusal, its answer is not awaited.</summary>
+    /// <summary>Handles a node that cannot be reached. Once any acceptor has refused the ballot, the proposer does not wait for that node's answer.</summary>
     public void OnUnreachable(long now, NodeId node)
     {
         _now = now;

@@ -21,8 +21,8 @@ internal sealed partial class Proposer
     /// <param name="voters">The first voters.</param>
     /// <param name="content">The first state of a successor, or null.</param>
     /// <param name="needed">
-    /// The number of bootstrap nodes that must agree, if more than a majority. Nodes without data directories may restart and forget their votes. If
-    /// all must agree, one that did not forget is enough.
+    /// The number of bootstrap nodes that must agree, if more than a majority. Nodes without data directories may restart and forget their votes. If all
+    /// must agree, one node that remembers its vote is enough to prevent a second register.
     /// </param>
     public void CreateRegister(long now, Lineage lineage, ImmutableArray<AcceptorId> voters, SuccessorContent? content = null, int needed = 0)
     {
@@ -46,7 +46,7 @@ internal sealed partial class Proposer
 
     /// <summary>
     /// Checks the stores of the bootstrap nodes. Only gossip knows them, and they may belong to processes that ended. A register with such voters
-    /// would be lost at once. So a majority of the stores that will vote first must answer.
+    /// would be lost at once. So a majority of the first voters' stores must answer.
     /// </summary>
     private void StageFirstVoters()
     {
@@ -97,7 +97,7 @@ internal sealed partial class Proposer
             var change = content.Change(_newLineage);
             if (!change.Body.IsEmpty && evaluation.Run(change, out _) != ChangeOutcome.Applied)
             {
-                EndReconfiguration(succeeded: false); // no successor is better than an empty one
+                EndReconfiguration(succeeded: false); // it is better to fail than to create an empty successor
                 return;
             }
         }
@@ -107,7 +107,7 @@ internal sealed partial class Proposer
             : evaluation.Finish(before.Lineage.IsNone ? _newLineage : default, _sessions.Expired(before, _now), IsSealDue ? _target : []);
         _history.Add(new ValueDelta(before.Position, [batch], null, after.Position));
         _proposed = after;
-        _nextBallot = new Ballot(++_highestRound, self); // above the ballot for which an acceptor refused this one, so that it takes part again
+        _nextBallot = new Ballot(++_highestRound, self); // above all known promises, so an acceptor that refused this ballot takes part again
         Enter(Phase.Accepting);
         _votes.Begin(_configuration!, _storesNeeded);
         foreach (var acceptor in _configuration!.Acceptors)

@@ -3,12 +3,12 @@ using Gossip.Primitives;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Has changes decided. With the promise of a majority it is the coordinator, and decides all waiting changes in one round trip. Any other proposer
-/// can take over at any time, which only affects speed. Pure: its owner carries out the <see cref="ProposerOutbox"/> after each call.
+/// Proposes changes to the acceptors. With the promise of a majority it is the coordinator, and decides all waiting changes in one round trip. Any other
+/// proposer can take over at any time, which only affects speed. Pure: its owner carries out the <see cref="ProposerOutbox"/> after each call.
 /// </summary>
 internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
 {
-    /// <summary>The number of changes that can wait.</summary>
+    /// <summary>The largest number of waiting changes.</summary>
     private const int MaxWaiting = 65536;
 
     private readonly Queue<Submission> _waiting = [];
@@ -326,7 +326,7 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
         _sessions.Begin(_now);
         if (highest != Ballot.None || _register != _opened)
         {
-            maintenance?.Begin(_now); // otherwise no other coordinator had a round since the last one of this proposer, and its counts go on
+            maintenance?.Begin(_now); // skipped if this proposer opened the epoch and no other coordinator had a round since: its timers go on
         }
 
         _phase = Phase.Leading;

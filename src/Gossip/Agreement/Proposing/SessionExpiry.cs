@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// Finds sessions that were idle for so long that none of their changes can still arrive. It uses the proposer's own clock from the time when it
-/// became coordinator. So a clock that jumps, or another coordinator, only keeps them longer.
+/// became coordinator. So a clock that jumps, or another coordinator, can only make the sessions last longer.
 /// </summary>
 internal sealed class SessionExpiry(TimeSpan retention)
 {

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// The number of an attempt to decide (Lamport 2001, "Paxos Made Simple"). Two proposers never use the same one, because each process start of a node
-/// counts its own rounds.
+/// The number of an attempt to decide (Lamport 2001, "Paxos Made Simple"). Two proposers never use the same one, because a ballot names the node and
+/// generation of its proposer.
 /// </summary>
 /// <param name="Round">Compared first.</param>
 /// <param name="Proposer">The process start of the proposing node.</param>

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// All changes of one round, in order. A value with the batches since equals the newer value, so acceptors with the older one only need the batches.
+/// All changes of one round, in order. Applying the later batches to an old value gives the new value, so acceptors with the old value need only the batches.
 /// Changes without effect are not included.
 /// </summary>
 internal sealed class Batch
@@ -27,7 +27,7 @@ internal sealed class Batch
     /// <summary>Sessions whose results are removed, because they were idle for so long that none of their changes can arrive.</summary>
     public ImmutableArray<NodeInstance> Expired { get; init; } = [];
 
-    /// <summary>Ends the epoch. No further change happens in it, and these acceptors vote in the next one.</summary>
+    /// <summary>Seals the epoch, unless empty. No further change happens in it, and these acceptors vote in the next one.</summary>
     public ImmutableArray<AcceptorId> Seal { get; init; } = [];
 
     public bool IsIdentity => NewLineage.IsNone && Maintenance.IsEmpty && Changes.IsEmpty && Expired.IsEmpty && Seal.IsEmpty;

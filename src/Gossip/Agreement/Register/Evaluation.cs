@@ -15,8 +15,8 @@ internal sealed class Evaluation(RegisterValue start)
     private ReadOnlyMemory<byte> _upkeep;
 
     /// <summary>
-    /// Keeps the results of a lost register, for the first batch of its successor. They are added after that batch's change. Otherwise there could be
-    /// no room for its result, which no client requests.
+    /// Keeps the results of a lost register, for the first batch of its successor. They are added after that batch's change. Otherwise they could leave no
+    /// room for the result of that change. They replace that result, which no client requests.
     /// </summary>
     public void Inherit(Sessions sessions)
     {

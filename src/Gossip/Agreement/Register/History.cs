@@ -5,7 +5,7 @@ namespace Gossip.Agreement;
 /// <summary>The latest batches, for acceptors and clients that are only slightly behind. Without them, the whole value is sent.</summary>
 internal sealed class History
 {
-    /// <summary>The number of batches that are kept: seconds of a busy register, and much smaller than the value.</summary>
+    /// <summary>The largest number of batches that are kept. They cover some seconds of a busy register, and are much smaller than the value.</summary>
     private const int Capacity = 256;
 
     /// <summary>

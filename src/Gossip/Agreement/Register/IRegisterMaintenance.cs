@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Maintains a register's state at the coordinator, for example by measuring the time of leases. The table has no keeper. Pure; its owner carries out
+/// Maintains a register's state at the coordinator, for example by measuring the time of leases. The table needs no maintenance. Pure; its owner carries out
 /// its messages after each call of the engine.
 /// </summary>
 internal interface IRegisterMaintenance
@@ -9,7 +9,9 @@ internal interface IRegisterMaintenance
     /// <summary>The time of its next check while this node is the coordinator.</summary>
     long NextDeadline { get; }
 
-    /// <summary>Starts when this node becomes the coordinator. A majority then promised its ballot after every round of an earlier one.</summary>
+    /// <summary>
+    /// Starts when this node becomes the coordinator. A majority has promised this node's ballot, and did so after all rounds of earlier coordinators.
+    /// </summary>
     void Begin(long now);
 
     /// <summary>Checks the time.</summary>

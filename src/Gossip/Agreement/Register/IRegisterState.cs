@@ -25,8 +25,7 @@ internal interface IRegisterState
 
     /// <summary>Creates the change that copies this state into the empty state of a successor.</summary>
     /// <param name="above">
-    /// The highest state that a reachable member saw in the lost register. The new state must be far above it, because there may have been later
-    /// ones.
+    /// The greatest height that a reachable member saw in the lost register. The new height must be far above it, because there may have been later states.
     /// </param>
     /// <returns>The change. Empty for none.</returns>
     ReadOnlyMemory<byte> Succeed(long above);

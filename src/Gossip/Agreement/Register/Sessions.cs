@@ -8,7 +8,7 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class Sessions
 {
-    /// <summary>The number of results of one session. A client with more waiting changes gets a busy answer.</summary>
+    /// <summary>The maximum number of results of one session. A client with more waiting changes gets a busy answer.</summary>
     public const int MaxOutstanding = 1024;
 
     /// <summary>
@@ -18,8 +18,8 @@ internal sealed class Sessions
 
     /// <summary>
     /// The largest size of all sessions in bytes. A value must fit one frame of 4 MiB, of which a table takes 3 MiB. Ten thousand nodes that all
-    /// write within the retention time need about 700 000 bytes. Promised results are never removed for lack of room: further clients get a busy
-    /// answer until idle sessions expire.
+    /// write within the retention time need about 700 000 bytes. Results that clients may still request are never removed for lack of room: further
+    /// clients get a busy answer until idle sessions expire.
     /// </summary>
     public const int MaxBytes = 768 * 1024;
 

@@ -8,7 +8,7 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class StoreWriter : IAsyncDisposable
 {
-    /// <summary>The number of replies that can wait for the disk. Further requests are ignored, as if the network had lost them.</summary>
+    /// <summary>The largest number of replies that can wait for the disk. Further requests are ignored, as if the network had lost them.</summary>
     private const int MaxWaiting = 4096;
 
     /// <summary>The time that the shutdown waits for a running write. A disk that hangs must not prevent it.</summary>
@@ -169,7 +169,9 @@ internal sealed class StoreWriter : IAsyncDisposable
     /// <param name="Record">The record to write first, or null.</param>
     /// <param name="Checkpoint">The acceptor's whole state with that record.</param>
     /// <param name="Then">The action after the write.</param>
-    /// <param name="IsOfRetirement">Whether the action runs even after the replies have stopped.</param>
+    /// <param name="IsOfRetirement">
+    /// Whether this write marks the store as outdated, instead of running the action. It does so even after the replies have stopped.
+    /// </param>
     private readonly record struct Write(AcceptorRecord? Record, CheckpointRecord? Checkpoint, Action Then, bool IsOfRetirement = false);
 }
 

@@ -8,7 +8,9 @@ namespace Gossip.Agreement;
 /// <param name="Node">The node that created it.</param>
 /// <param name="Boots">The number of times that it was opened. Of two copies of one store, the one with the lower number is outdated.</param>
 /// <param name="IsOutdated">Whether another copy was in use, so that this one must never vote again.</param>
-/// <param name="Opening">A random identity of the latest opening. A process that finds another one has lost the store to another process.</param>
+/// <param name="Opening">
+/// A random identity of the latest opening. A process that reads a value other than its own has lost the store to another process.
+/// </param>
 /// <param name="Label">The names of the node and its cluster in the options. Null in a directory of a version without labels.</param>
 internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long Boots, bool IsOutdated = false, Guid Opening = default, StoreLabel? Label = null)
 {

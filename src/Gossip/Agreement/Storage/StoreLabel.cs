@@ -6,6 +6,6 @@ namespace Gossip.Agreement;
 /// <param name="Name">The configured name of the node, or an empty text.</param>
 internal sealed record StoreLabel(string ClusterName, string ServiceId, string Name)
 {
-    /// <summary>Gets the label for a directory with an earlier one. It keeps the earlier name when the node has none.</summary>
+    /// <summary>Gets the label that replaces a directory's earlier label. It keeps the earlier name when the node has none.</summary>
     public StoreLabel After(StoreLabel? last) => Name.Length > 0 || last is null ? this : this with { Name = last.Name };
 }

@@ -20,8 +20,8 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing)
     public string WaitsFor { get; private set; } = "";
 
     /// <summary>
-    /// Updates the state. Returns true when the loss counts as final from now on. A proof that lasts for a shorter time is usually a voter that was
-    /// replaced, while gossip about it is still spreading.
+    /// Updates the state. Returns true when the loss counts as final from now on. A loss that seems proven only briefly usually means that a voter was
+    /// replaced, and gossip about the replacement is still spreading.
     /// </summary>
     /// <param name="now">The time.</param>
     /// <param name="incarnation">The register.</param>
@@ -40,7 +40,7 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing)
         return IsSettled && !wasSettled;
     }
 
-    /// <summary>Gets the time since which the loss is proven, or null.</summary>
+    /// <summary>Gets how long the loss has been proven, or null.</summary>
     public TimeSpan? ProvenFor(long now) => IsProven ? TimeSpan.FromTicks(now - _provenSince) : null;
 
     public void Clear()

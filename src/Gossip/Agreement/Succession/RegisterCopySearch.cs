@@ -66,7 +66,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
         return fetch ? Fetch(now, isDue, requests) : null;
     }
 
-    /// <summary>The highest state that any of the members saw.</summary>
+    /// <summary>The greatest height (version number) of the state that any of the members saw.</summary>
     public long Height => _height;
 
     private RegisterCopy? Fetch(long now, bool isDue, List<(NodeId To, AcceptorRequest Request)> requests)
@@ -84,7 +84,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
 
         if (now >= _fetchEnds)
         {
-            _copies.Remove(latest.From.Node); // the member left or died, so the next best copy is used
+            _copies.Remove(latest.From.Node); // the member did not send its value in time, so the next best copy is used
             _asked.Remove(latest.From.Node);
             return null;
         }

@@ -11,7 +11,7 @@ internal sealed record SuccessionTiming
     /// <summary>The additional time when nodes that could vote are unreachable, because they may be acceptors of a later epoch.</summary>
     public TimeSpan MissingDelay { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The time for members to report their copies of a lost register, and for the best of them to send its copy.</summary>
+    /// <summary>The time for members to report their copies of a lost register, and again for the member with the latest copy to send it.</summary>
     public TimeSpan CopyTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>

@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>The first content of a successor.</summary>
-/// <param name="Sessions">The results that clients of the lost register may still request, so that their repeated requests remain exact.</param>
+/// <param name="Sessions">The results that clients of the lost register may still request, so that a repeated request gets its original result.</param>
 /// <param name="Body">The change that copies the saved state into the empty one.</param>
 /// <param name="Source">The origin of the state, as text.</param>
 internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> Body, string Source)

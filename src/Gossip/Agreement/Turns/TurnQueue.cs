@@ -14,8 +14,8 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
     private const int MaxWaiting = 16 * 1024;
 
     /// <summary>
-    /// The largest number of waiting turns of one node. It suffices for some users that start together, and does not delay the others until their
-    /// calls time out. Further callers continue at once.
+    /// The largest number of waiting turns of one node. It suffices for several callers that start together. It is low enough that callers at other nodes
+    /// do not time out behind them. Further callers continue at once.
     /// </summary>
     public const int MaxPerNode = 64;
 

@@ -9,7 +9,7 @@ namespace Gossip.Agreement;
 /// <param name="Store">The store.</param>
 /// <param name="Boots">The highest observed number of times that it was opened.</param>
 /// <param name="Process">The process that opened the store with that number.</param>
-/// <param name="IsAlternating">Whether another process opened the store with the same or a higher number, so that there are two copies.</param>
+/// <param name="IsAlternating">Whether another process was seen later with the same or a lower number, so that there are two copies.</param>
 internal readonly record struct StoreObservation(Guid Store, long Boots, ulong Process, bool IsAlternating = false)
 {
     private const int StoreField = 1;
@@ -24,7 +24,7 @@ internal readonly record struct StoreObservation(Guid Store, long Boots, ulong P
         : later.Process != Process ? this with { IsAlternating = true }
         : this;
 
-    /// <summary>Whether a process may not vote with the store, because another one opened a copy later or with the same number.</summary>
+    /// <summary>Whether a process must not vote with the store, because another process opened a copy later or with the same number.</summary>
     public bool Refutes(Guid store, long boots, ulong process) => store == Store && (IsAlternating || Boots > boots || (Boots == boots && Process != process));
 
     public void Write(ref WireWriter writer, int field)

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Remembers which process opened which store how often. A copied directory, or one from a backup, does not contain later promises. Members that saw
-/// the other copy tell its node. Pure.
+/// Remembers which process opened which store how often. A copied directory, or one from a backup, does not contain later promises. A node learns that its
+/// copy is outdated from members that saw the other copy. Pure.
 /// </summary>
 internal sealed class StoreObserver
 {

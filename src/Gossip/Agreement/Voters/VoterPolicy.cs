@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Chooses the voters: one of fewer than three candidates, then three, and five in larger clusters. Voters stay while they serve.
-/// Otherwise it prefers bootstrap nodes, then zones without a voter, then durable stores. Pure: equal input gives equal voters.
+/// Chooses the voters: one when there are fewer than three candidates, otherwise three, or five in large clusters. Voters stay while they serve. For new
+/// voters, it prefers bootstrap nodes, then zones without a voter, then durable stores. Pure: equal input gives equal voters.
 /// </summary>
 internal static class VoterPolicy
 {
@@ -23,7 +23,7 @@ internal static class VoterPolicy
 
     /// <summary>Chooses the voters of the next epoch. Null when the current ones are right, or when there is no better choice now.</summary>
     /// <param name="current">The current voters.</param>
-    /// <param name="voters">The state of each present voter.</param>
+    /// <param name="voters">The state of each current voter.</param>
     /// <param name="candidates">All nodes that could vote now, including the current voters.</param>
     public static ImmutableArray<AcceptorId>? Decide(Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates)
     {
@@ -32,7 +32,7 @@ internal static class VoterPolicy
             return next;
         }
 
-        // Missing acceptors are awaited only while enough others serve. Otherwise, leaving nodes could not go.
+        // Missing acceptors stay voters only while enough others serve. Without this rule, leaving nodes could not be replaced.
         var isDecidable = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Vacant : voter.Value);
         return isDecidable && TryDecide(current, present, candidates, out next) ? next : null;

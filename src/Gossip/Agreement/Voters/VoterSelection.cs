@@ -65,7 +65,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
         }
         else if (peer.Presence == PeerPresence.Dead || (peer.Presence == PeerPresence.Left && notice.IsDurable))
         {
-            // A node with a durable store stays a voter over a stop, too.
+            // A node with a durable store stays a voter for a while even after an orderly shutdown.
             _watch.SetMissing(voter, now, notice.IsDurable ? setup.VoterTiming.DurableTimeout : setup.VoterTiming.VolatileTimeout);
         }
         else

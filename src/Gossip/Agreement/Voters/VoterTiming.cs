@@ -24,7 +24,9 @@ internal sealed record VoterTiming
     /// </summary>
     public TimeSpan ShutdownCheckPeriod { get; init; } = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>The time for which a stopping node asks before another node replaces it as a voter.</summary>
+    /// <summary>
+    /// The longest time for which a stopping node asks the other acceptors whether they stay. After that, another node replaces it as a voter.
+    /// </summary>
     public TimeSpan ShutdownCheckTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>

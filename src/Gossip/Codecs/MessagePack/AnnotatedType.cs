@@ -11,7 +11,10 @@ internal static class AnnotatedType
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>Whether the library generated a formatter. It does so in an assembly of its own, or with one class for private access.</summary>
+    /// <summary>
+    /// Whether the library generated a formatter. Generated formatters are in a dynamic assembly, or use AnonymousSerializableFormatter for private
+    /// access.
+    /// </summary>
     public static bool IsGenerated(object formatter) =>
         formatter.GetType() is var type && (type.Assembly.IsDynamic || type.Name.StartsWith("AnonymousSerializableFormatter", StringComparison.Ordinal));
 
@@ -39,7 +42,7 @@ internal static class AnnotatedType
         return needsIt;
     }
 
-    /// <summary>Gets the types whose objects the generated code writes whole where a type is declared. Null if there can be no others.</summary>
+    /// <summary>Gets the runtime types that the generated formatter of a declared type writes without losing members. Null for a sealed type.</summary>
     public static Type[]? Whole(Type type) =>
         type.IsSealed ? null
         : type.GetCustomAttributes<UnionAttribute>().Select(static union => union.SubType).ToArray() is { Length: > 0 } union ? union

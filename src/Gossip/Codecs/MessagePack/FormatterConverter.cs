@@ -10,7 +10,7 @@ namespace Gossip.Codecs;
 /// <param name="byName">
 /// Reads maps for a type that the library writes as an array, because version 0.1 writes all types as maps. Null for other types.
 /// </param>
-/// <param name="whole">The types whose objects the formatter writes whole. Null for all.</param>
+/// <param name="whole">The runtime types that the formatter writes without losing members. Null to accept all types.</param>
 internal sealed class FormatterConverter<T>(IMessagePackFormatter<T> formatter, MessagePackSerializerOptions options, Lazy<MessagePackConverter>? byName, Type[]? whole)
     : MessagePackConverter<T>
 {

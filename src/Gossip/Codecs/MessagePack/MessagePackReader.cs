@@ -141,7 +141,7 @@ public ref struct MessagePackReader
 
     /// <summary>Reads the header of an array. Then read its elements.</summary>
     /// <returns>
-    /// The number of elements, at most the number of remaining bytes. Do not allocate memory for that number, but while you read the elements: each
+    /// The number of elements, at most the number of remaining bytes. Allocate memory as you read the elements, not in advance: each
     /// of several nested arrays can claim all remaining bytes.
     /// </returns>
     /// <exception cref="PayloadException">The next value has another type, or there are not enough bytes for its elements.</exception>

@@ -1,7 +1,7 @@
 namespace Gossip.Codecs;
 
 /// <summary>
-/// A place for values of one type: a property, an element or a key. It handles null. It looks up the converter with the first value, so that a type
+/// A place for values of one type: a property, an element or a key. It handles null. It looks up the converter only on first use, so that a type
 /// can contain itself.
 /// </summary>
 internal sealed class MessagePackSlot(MessagePackContracts contracts, Type type)

@@ -72,7 +72,7 @@ internal sealed class ObjectProperty
 
     public object? Read(ref MessagePackReader reader) => _slot.ReadObject(ref reader);
 
-    /// <summary>Gets the name of the member, or the name of its attribute. A naming policy applies to JSON only.</summary>
+    /// <summary>Gets the name of the member, or the name in its <c>JsonPropertyName</c> attribute. A naming policy applies to JSON only.</summary>
     private static string NameOf(JsonPropertyInfo info) => info.AttributeProvider is MemberInfo member
         ? member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? member.Name
         : info.Name;

@@ -64,7 +64,7 @@ internal sealed class PayloadSecurity : MessagePackSecurity
     /// </summary>
     private sealed class CollisionGuard<T> : IEqualityComparer<T>
     {
-        private const int MaxCollisions = 1000; // more than a thousand keys with random hash codes ever have
+        private const int MaxCollisions = 1000; // keys with random hash codes never collide this often
         private int _collisions;
 
         public bool Equals(T? x, T? y)

@@ -8,7 +8,7 @@ namespace Gossip.Codecs;
 /// </summary>
 internal static class UntrustedPayloads
 {
-    /// <summary>The memory in bytes that the objects of any payload may take.</summary>
+    /// <summary>The memory in bytes that the objects of a payload may always take, however small the payload is.</summary>
     private const long FreeMemory = 32 * 1024 * 1024;
 
     /// <summary>The additional memory in bytes for each byte of the payload. Messages with small objects need a third of it.</summary>

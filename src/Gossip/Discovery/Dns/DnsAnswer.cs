@@ -7,7 +7,7 @@ namespace Gossip.Discovery;
 /// <param name="Records">The records of that name, of the requested type.</param>
 internal sealed record DnsAnswer(string Owner, IReadOnlyList<DnsRecord> Records)
 {
-    /// <summary>The number of aliases that are followed. A longer chain is a loop or a mistake.</summary>
+    /// <summary>The largest number of aliases that are followed. A longer chain is a loop or a mistake.</summary>
     public const int MaxAliases = 8;
 
     /// <summary>Follows the aliases that are in the response.</summary>

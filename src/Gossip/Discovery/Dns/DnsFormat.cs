@@ -9,7 +9,7 @@ internal static class DnsFormat
 {
     public const int MaxQuerySize = HeaderSize + DnsName.MaxSize + QuestionTailSize;
 
-    /// <summary>The number of records that are read. No useful answer has more.</summary>
+    /// <summary>The largest number of records in a response. A response with more is refused, because no useful answer has that many.</summary>
     private const int MaxRecords = 2048;
 
     private const int HeaderSize = 12;
@@ -142,7 +142,9 @@ internal static class DnsFormat
         return true;
     }
 
-    /// <summary>Reads the data of a record, which ends with <paramref name="message"/>. The record is null when its type is of no use here.</summary>
+    /// <summary>
+    /// Reads the data of a record, which extends to the end of <paramref name="message"/>. The record is null when its type is of no use here.
+    /// </summary>
     private static bool TryReadData(ReadOnlySpan<byte> message, ref int position, DnsRecord head, out DnsRecord? record)
     {
         record = null;

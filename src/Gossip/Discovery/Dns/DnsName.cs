@@ -46,8 +46,9 @@ internal static class DnsName
     }
 
     /// <summary>
-    /// Reads the name at a position, and moves the position to the end of the name. A compression pointer must lead to a place before all that was
-    /// read so far, so every name ends. A name that no host or service can have, for example one with a space, is valid, but returned as null.
+    /// Reads the name at a position, and moves the position to the end of the name. A compression pointer must point before every part of the name that
+    /// was read so far, so pointers cannot form a loop. A name that no host or service can have, for example one with a space, is valid, but returned as
+    /// null.
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> message, ref int position, out string? name)
     {
@@ -89,7 +90,7 @@ internal static class DnsName
                 continue;
             }
 
-            // The end of the name takes one byte of its size.
+            // The terminating zero byte counts towards MaxSize.
             if ((size & PointerBits) != 0 || at + 1 + size > message.Length || length + size + 1 > MaxSize - 1)
             {
                 return false;

@@ -7,7 +7,7 @@ internal static class SystemDns
 {
     private const string ResolvConf = "/etc/resolv.conf";
 
-    /// <summary>The number of characters that are read. No resolv.conf has more.</summary>
+    /// <summary>The largest number of characters that are read. No resolv.conf has more.</summary>
     private const int MaxCharacters = 16 * 1024;
 
     public static DnsSettings Read() => OperatingSystem.IsWindows() ? ReadInterfaces() : DnsSettings.Parse(ReadFile());

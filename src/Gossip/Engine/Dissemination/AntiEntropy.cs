@@ -6,8 +6,8 @@ namespace Gossip.Engine;
 /// <summary>Exchanges views between nodes, so that a member also receives what rumours missed (Demers et al. 1987).</summary>
 /// <remarks>
 /// A digest starts an exchange. A node with another view answers with versions for the buckets that differ, and then each side sends the
-/// other what is newer. An exchange takes place at a join, when a gap shows, after changes, and from time to time with a random member.
-/// Equal views cost one datagram.
+/// other what is newer. An exchange takes place at a join, when the node notices that it missed a change (a gap), after changes, and from time to time
+/// with a random member. Equal views cost one datagram.
 /// </remarks>
 internal sealed class AntiEntropy(EngineContext context)
 {
@@ -17,22 +17,24 @@ internal sealed class AntiEntropy(EngineContext context)
     private const int BitsPerByte = 8;
 
     /// <summary>
-    /// The shortest time between two exchanges that gaps cause, in gossip intervals. After a change, the first exchange comes that much
-    /// later on average.
+    /// The shortest time between two exchanges that gaps cause, in gossip intervals. It is also the average wait from a change to the first exchange after it.
     /// </summary>
     public const int GapSpacing = 4;
 
     /// <summary>The backlog of rumours, in rounds of gossip, above which view exchanges spread changes faster than rumours.</summary>
     /// <remarks>
-    /// With such a backlog, each of n members receives fanout · packet / statement items a round, most of them twice. A view exchange
-    /// doubles what two nodes know.
+    /// With such a backlog, a member receives only (fanout · packet size / statement size) statements per round, most of them twice. One view exchange
+    /// can double what each of its two nodes knows.
     /// </remarks>
     private const int BacklogRounds = 4;
 
     /// <summary>The estimated size in bytes of a statement about a member.</summary>
     private const int StatementBytes = 48;
 
-    /// <summary>How many times per sync interval changes shorten the wait. During constant changes, exchanges must not cost more than the rumours.</summary>
+    /// <summary>
+    /// The maximum number of times per sync interval that changes shorten the wait for the next exchange. During constant changes, exchanges must not
+    /// cost more than the rumours.
+    /// </summary>
     private const int ShorterWaits = 3;
 
     private readonly SyncWriter _writer = new(context);
@@ -199,8 +201,8 @@ internal sealed class AntiEntropy(EngineContext context)
                 && context.Table.TryFind(want.Subject.Id, out var member)
                 && wants[member].Subject.Id.IsNone)
             {
-                // Changes the member only if its floor is lower here than at the reader. Without this, the node could not send the reader the rest of
-                // a snapshot.
+                // RaiseFloor has an effect only if the requester has a higher floor for this member's facts. With its lower floor, this node could not
+                // send the requester the rest of a snapshot.
                 wants[member] = want;
                 member.Facts.RaiseFloor(wants.FactsOf(member).Floor);
                 _toSend.Add(member);
@@ -274,8 +276,9 @@ internal sealed class AntiEntropy(EngineContext context)
                         break; // the next frame has room for it
                     }
 
-                    // This bucket alone is larger than a frame. Finer buckets help if the digest came from a small table. There are no
-                    // finer ones when an attacker invented members for one bucket, and both sides would then ask each other without end.
+                    // This bucket alone is larger than a frame. Finer buckets help if the digest came from a small table. At the maximum number of
+                    // buckets, the bucket is skipped. Otherwise, if an attacker filled it with invented members, both sides would ask each other
+                    // without end.
                     if (differing.Length < ViewDigest.MaxBuckets)
                     {
                         Ask(source, sender);
@@ -355,7 +358,7 @@ internal sealed class AntiEntropy(EngineContext context)
                 ours.Write(ref writer, EntryField);
                 if (writer.Overflowed || writer.Remaining < SyncWriter.StatementReserve)
                 {
-                    // The requested entries come first; another exchange requests the rest.
+                    // The frame is full. It requests the entries written so far, and another exchange requests the rest.
                     writer.Rollback(start);
                     OnGap(sender?.Endpoint ?? source.Endpoint);
                     break;

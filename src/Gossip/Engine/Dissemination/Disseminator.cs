@@ -261,7 +261,7 @@ internal sealed class Disseminator
     private static RumourResult WriteFacts(ref WireWriter writer, Member member, FactsPosition since)
     {
         // A part of a change is useless to the receiver, because later rumours do not complete it. If the change does not fit even a packet
-        // of its own, an advert takes its place, which says that there is something to fetch.
+        // of its own, only the version of the facts is sent (an advert), and the receiver fetches the change.
         var start = writer.Position;
         var written = FactsMessage.Write(ref writer, member, ref since);
         if (written == FactsWritten.Rest || (written == FactsWritten.Advert && start == PacketHeader.Size))

@@ -6,7 +6,9 @@ namespace Gossip.Engine;
 /// </summary>
 internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntropy)
 {
-    /// <summary>How many gossip intervals later than a statement with their version a rumour with the facts may arrive.</summary>
+    /// <summary>
+    /// The gossip intervals to wait for a rumour with a member's facts after a statement named their new version. After that, the facts are requested.
+    /// </summary>
     private const int LateIntervals = 6;
 
     private readonly Queue<(Member Member, NodeInstance Instance, ulong Version, long Due)> _lagging = new();
@@ -43,8 +45,8 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
             case FactsOutcome.Applied:
                 member.FactsWantedUntil = 0;
                 Changed(member);
-                // Other members already know what a newcomer receives over streams, so it does not pass that on. The exception are facts
-                // from their owner, which is a known member or one that is presenting itself.
+                // A newcomer does not pass on facts that it receives over streams, because the other members already know them. It does pass on facts
+                // that come directly from their owner. An unknown sender counts as the owner, because it is a joining node that presents itself.
                 if (!context.IsNewcomer || !source.IsStream || sender is null || sender == member)
                 {
                     context.Rumours.SpreadFacts(member, before);

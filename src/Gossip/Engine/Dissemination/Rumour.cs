@@ -32,7 +32,7 @@ internal readonly record struct RumourKey(RumourKind Kind, int Slot, NodeId Accu
     private const int KindBits = 3;
 }
 
-/// <summary>One rumour. Its links are places in a <see cref="RumourTable"/>.</summary>
+/// <summary>One rumour. It links to other rumours by their places (array indexes) in a <see cref="RumourTable"/>.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal struct Rumour
 {

@@ -1,8 +1,8 @@
 namespace Gossip.Engine;
 
 /// <summary>
-/// Rumours of one class, the least often sent first (as in SWIM §4.1, which prefers young ones). When the queue is full, the most often
-/// sent rumour makes room, because the most nodes know it.
+/// A queue of either system rumours or users' broadcasts, the least often sent first (as in SWIM §4.1, which prefers young ones). When the queue is
+/// full, the most often sent rumour is dropped, because the most nodes know it.
 /// </summary>
 internal sealed class RumourQueue(int maxCount, int maxBytes)
 {

@@ -2,8 +2,8 @@ namespace Gossip.Engine;
 
 /// <summary>Rumours side by side in one array, found by their keys.</summary>
 /// <remarks>
-/// While a large cluster changes, it has many rumours, and each of them moves between lists a dozen times. The links are indexes instead of
-/// references, which cost the garbage collector nothing. Neighbouring rumours share cache lines.
+/// While a large cluster changes, it has many rumours, and each of them moves between lists a dozen times. The links are array indexes ("places"),
+/// which, unlike references, cost the garbage collector nothing. Neighbouring rumours share cache lines.
 /// </remarks>
 internal sealed class RumourTable
 {

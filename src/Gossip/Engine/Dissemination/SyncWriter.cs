@@ -11,7 +11,7 @@ internal sealed class SyncWriter(EngineContext context)
     /// <summary>The room in bytes that a frame must have left before another member's statement and facts are begun.</summary>
     public const int StatementReserve = 256;
 
-    /// <summary>The most bytes in one answer. A longer one ends with a digest, so that the reader asks for the rest.</summary>
+    /// <summary>The size in bytes after which an answer takes no further member. It then ends with a digest, which starts an exchange for the rest.</summary>
     private const int MaxAnswerBytes = 2 * 1024 * 1024;
 
     /// <summary>The room in bytes for the keys and lengths around the sums of a digest.</summary>
@@ -43,7 +43,7 @@ internal sealed class SyncWriter(EngineContext context)
         var writer = context.Packets.BeginFrame();
         foreach (var member in members)
         {
-            // Large facts fill several frames below and leave room in the last one, so the sum and the room must both be checked.
+            // Large facts fill several frames below and leave room in the last one, so both the total bytes sent and the room in this frame are checked.
             if (sent >= MaxAnswerBytes || writer.Remaining < StatementReserve)
             {
                 sent += writer.Position;
@@ -68,7 +68,7 @@ internal sealed class SyncWriter(EngineContext context)
             {
                 if (written == FactsWritten.Advert && writer.Position <= PacketHeader.Size + StatementReserve)
                 {
-                    break; // an empty frame cannot hold it either, which the limits of facts exclude
+                    break; // the next fact does not fit even an empty frame; FactLimits rules this out
                 }
 
                 sent += writer.Position;

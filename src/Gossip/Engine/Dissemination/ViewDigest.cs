@@ -22,7 +22,7 @@ internal static class ViewDigest
     public static int BucketOf(NodeId id, int buckets) => (int)(id.LowBits & (ulong)(buckets - 1));
 
     /// <summary>
-    /// Whether a digest covers a member. Tombstones in the second half of their retention are left out: nodes forget them at slightly
+    /// Whether a digest covers a member. Dead and left members are omitted in the second half of their retention: nodes forget them at slightly
     /// different times, and must not send them back and forth meanwhile. Clients are left out, because no other node has them in its view.
     /// </summary>
     public static bool IsCovered(Member member, ProtocolTiming timing, long now) =>

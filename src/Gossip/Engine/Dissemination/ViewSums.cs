@@ -11,7 +11,7 @@ internal sealed class ViewSums
     private readonly List<Member> _changed = [];
     private readonly List<Member> _gone = [];
 
-    /// <summary>Notes that the hash of a member may be another one.</summary>
+    /// <summary>Notes that the hash of a member may have changed.</summary>
     public void OnChange(Member member)
     {
         if (!member.Digest.IsOutdated)
@@ -70,10 +70,10 @@ internal sealed class ViewSums
 /// <summary>What <see cref="ViewSums"/> stores about a member.</summary>
 internal struct MemberDigest
 {
-    /// <summary>The hash of the member in its sum.</summary>
+    /// <summary>The hash that the member currently contributes to the sum of its bucket.</summary>
     public ulong Summed;
 
-    /// <summary>Whether the member changed since.</summary>
+    /// <summary>Whether the member changed since <c>Summed</c> was computed.</summary>
     public bool IsOutdated;
 
     /// <summary>Whether the list of dead and left members contains it.</summary>

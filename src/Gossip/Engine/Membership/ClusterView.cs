@@ -30,7 +30,7 @@ public sealed class ClusterView
     /// <summary>All known members, ordered by identity. Includes this node, and dead and left members until the cluster forgets them after 24 hours.</summary>
     public ImmutableArray<ClusterMember> Members { get; }
 
-    /// <summary>Gets the members that take part, with this node (see <see cref="ClusterMember.IsPresent"/>).</summary>
+    /// <summary>Gets the members that take part, including this node (see <see cref="ClusterMember.IsPresent"/>).</summary>
     [JsonIgnore] // a part of Members
     public IEnumerable<ClusterMember> Present => Members.Where(member => member.IsPresent);
 

@@ -10,8 +10,8 @@ namespace Gossip.Engine;
 internal struct EncodedStatement
 {
     /// <summary>
-    /// The largest statement in bytes that is cached. Every statement about a living member fits. Larger ones, for example with future
-    /// fields, are encoded each time.
+    /// The largest statement in bytes that is cached. A statement about a living member without a web address fits. Larger ones, for example with a URL
+    /// or with future fields, are encoded each time.
     /// </summary>
     private const int MaxSize = 79;
 

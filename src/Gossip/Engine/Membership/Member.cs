@@ -51,7 +51,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>The time of the next contact with a dead member, in engine ticks.</summary>
     public long NextContact { get; set; }
 
-    /// <summary>Whether the member has newer facts that may still arrive without a request.</summary>
+    /// <summary>Whether this node knows of a newer version of the member's facts, and waits for their rumour before it requests them.</summary>
     public bool FactsAwaited { get; set; }
 
     /// <summary>The time until which an answer to a request for the member's facts is awaited, in engine ticks.</summary>

@@ -58,7 +58,7 @@ internal sealed class MemberIndex(ulong seed)
             hole = (hole + 1) & mask;
         }
 
-        // Entries that are stored further on, because this place was taken, move up. A gap would end the search for them.
+        // Entries that collisions pushed past the freed place move back into it. Otherwise a search for them would stop at the empty place.
         for (var i = (hole + 1) & mask; _places[i].SlotPlusOne != 0; i = (i + 1) & mask)
         {
             if (((i - _places[i].Hash) & mask) >= ((i - hole) & mask))

@@ -64,8 +64,8 @@ internal struct MemberStatement
     public ulong FactsVersion;
 
     /// <summary>
-    /// Whether the statement repeats what was known earlier, as in a view exchange, instead of reporting a change. Receivers doubt old
-    /// deaths: see <see cref="MembershipRules"/>.
+    /// Whether the statement repeats what was known earlier, as in a view exchange, instead of reporting a change. If such a statement reports a death,
+    /// a member that sees the subject alive only suspects it: see <see cref="MembershipRules"/>.
     /// </summary>
     public bool History;
 

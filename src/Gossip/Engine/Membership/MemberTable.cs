@@ -51,7 +51,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
     /// <summary>The sums for digests of the view.</summary>
     public ViewSums Sums { get; } = new();
 
-    /// <summary>One more than the highest slot in use.</summary>
+    /// <summary>One more than the highest slot that was ever used.</summary>
     public int SlotCount => _slots.Count;
 
     public Member Local => _slots[LocalSlot]!;
@@ -100,7 +100,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
         return false;
     }
 
-    /// <summary>Whether each newcomer takes the place of a dead or left member.</summary>
+    /// <summary>Whether the table is at its capacity. A newcomer can then only replace a dead or left member.</summary>
     public bool IsFull => _index.Count >= capacity;
 
     /// <summary>

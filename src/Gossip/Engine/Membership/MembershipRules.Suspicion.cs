@@ -8,7 +8,10 @@ internal sealed partial class MembershipRules
     /// <summary>The time when the next suspicion ends, in engine ticks.</summary>
     public long NextDeadline => _suspects.NextDeadline;
 
-    /// <summary>Suspects a member that did not answer this node's probes. <paramref name="refused"/>: its host says that no process listens there.</summary>
+    /// <summary>
+    /// Suspects a member that did not answer this node's probes. <paramref name="refused"/> is true when the member's machine refused the connection,
+    /// because no process listens there.
+    /// </summary>
     public void Accuse(Member member, bool refused)
     {
         if (member.State != MemberState.Leaving)

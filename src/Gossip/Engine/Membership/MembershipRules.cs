@@ -156,7 +156,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         ApplyFirst(member, statement, "it restarted");
     }
 
-    /// <summary>Takes over the first statement about a process. A suspicion in it begins here.</summary>
+    /// <summary>Applies the first statement about a generation of a member. If it is an accusation, this node starts a suspicion.</summary>
     private void ApplyFirst(Member member, in MemberStatement statement, string reason)
     {
         member.Endpoint = statement.Endpoint;

@@ -20,7 +20,7 @@ internal enum NodeFeatures : ulong
     /// <summary>The node takes part in locks and store.</summary>
     Coordination = 4,
 
-    /// <summary>The node accepts changes of a member's subscriptions in place of all of them.</summary>
+    /// <summary>The node accepts updates with only the changes of a member's subscriptions, instead of the whole list.</summary>
     InterestChanges = 8,
 
     /// <summary>The node accepts messages in lanes.</summary>

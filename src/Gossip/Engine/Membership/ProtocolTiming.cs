@@ -24,7 +24,7 @@ internal sealed record ProtocolTiming
     /// <summary>How many times longer a suspicion lasts when no other member confirms it (Lifeguard §IV-B: α/β).</summary>
     public int SuspicionMaxMultiplier { get; init; } = 6;
 
-    /// <summary>The number of independent accusers that shorten a suspicion to its minimum (Lifeguard §IV-B: K).</summary>
+    /// <summary>The number of independent accusers, besides the first, that shorten a suspicion to its minimum (Lifeguard §IV-B: K).</summary>
     public int SuspicionConfirmations { get; init; } = 2;
 
     /// <summary>The worst local health score. A score s makes probing (s + 1) times slower (Lifeguard §IV-A: S).</summary>
@@ -36,16 +36,16 @@ internal sealed record ProtocolTiming
     /// <summary>The number of members that receive rumours in each round.</summary>
     public int GossipFanout { get; init; } = 3;
 
-    /// <summary>How many times one node sends a rumour beyond the logarithm of the number of members; see <see cref="RetransmitLimit"/>.</summary>
+    /// <summary>The constant c in ⌈ln n⌉ + c, the number of times that one of n members sends a rumour; see <see cref="RetransmitLimit"/>.</summary>
     public int RetransmitMargin { get; init; } = 6;
 
-    /// <summary>The longest time between two exchanges in which a node compares its whole view with a random member.</summary>
+    /// <summary>The average time between two view exchanges that a node starts with a random member in a quiet cluster. Changes shorten it.</summary>
     public required TimeSpan SyncInterval { get; init; }
 
     /// <summary>The shortest time between two attempts to contact one dead member.</summary>
     public required TimeSpan ReconnectMin { get; init; }
 
-    /// <summary>The longest time between two attempts to contact one dead member.</summary>
+    /// <summary>The longest interval between two attempts to contact one dead member. A random delay of up to the same length is added.</summary>
     public TimeSpan ReconnectMax { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The time that a join may take before it counts as failed.</summary>
@@ -144,8 +144,8 @@ internal sealed record ProtocolTiming
 
     /// <summary>The time within which all live members know of a crash, without packet loss and except in one of 10^5 cases.</summary>
     /// <remarks>
-    /// A member accuses the crashed one, the suspicion ends, and both facts spread. Further accusers shorten the suspicion, but take longer
-    /// to come by, so the formula uses the best number of them.
+    /// A member accuses the crashed one, the suspicion ends, and both facts spread. Further accusers shorten the suspicion, but it takes longer until
+    /// they have all probed the member. The formula uses the number of accusers that gives the earliest end.
     /// </remarks>
     public TimeSpan DetectionBound(int members)
     {

@@ -11,7 +11,10 @@ internal sealed record FactLimits
     /// </summary>
     public const int ReplicaHeadroom = 2;
 
-    /// <summary>The room for the node's own entries, such as heartbeats and its part in the table. Tombstones may fill all room that is free.</summary>
+    /// <summary>
+    /// The number of additional facts allowed for the library's own entries, such as heartbeats and the node's notice about the table. Tombstones may
+    /// fill all room that is free.
+    /// </summary>
     private const int OwnFacts = 512;
     private const int OwnBytes = 32 * 1024;
 

@@ -1,6 +1,6 @@
 namespace Gossip.Engine;
 
-/// <content>The part of a replica: it applies the deltas that other nodes send.</content>
+/// <content>The methods for a replica, which apply the deltas that other nodes send.</content>
 internal sealed partial class FactSet
 {
     /// <summary>The number of facts up to which comparing all pairs is faster than a dictionary.</summary>
@@ -38,8 +38,8 @@ internal sealed partial class FactSet
                 : FactsOutcome.Refused;
         }
 
-        // When no removed tombstone is involved, each fact that the delta omits has a successor that is still to come. Dropping it now would make the
-        // key vanish for a moment.
+        // Only a snapshot drops the facts that it omits. If any other delta omits a fact, a newer fact for that key is still to come. Dropping the old
+        // fact early would make the key vanish for a moment.
         var unconfirmed = restarts || Version < Floor ? new Unconfirmed(restarts ? 0 : Version, delta.Upto) : Unconfirmed.None;
         var position = new FactsPosition(delta.Upto, Math.Max(Floor, delta.Floor));
         return Merge(delta.ToFacts(pool), _complete, unconfirmed, position) ? FactsOutcome.Applied : FactsOutcome.Refused;
@@ -69,7 +69,7 @@ internal sealed partial class FactSet
             }
         }
 
-        // Only now, after the merge: a dropped fact has a successor, so an even older fact must not replace it.
+        // Unconfirmed facts are dropped after the merge, not before it. They are outdated, and the merge must not put even older facts in their place.
         foreach (var fact in _facts)
         {
             if (unconfirmed.Contains(fact.Stamp) && newest[(fact.Kind, fact.Key)] == fact)

@@ -121,8 +121,8 @@ internal sealed partial class FactSet(FactLimits limits)
     }
 
     /// <summary>
-    /// Replica: removes the tombstones that the owner has removed, which a reader's higher floor proves. Does nothing while this replica's own
-    /// version is below that floor.
+    /// Removes the tombstones up to the given floor. On a replica, another node's higher floor proves that the owner has removed them. Does nothing
+    /// while this replica's own version is below that floor.
     /// </summary>
     public void RaiseFloor(ulong floor)
     {
@@ -144,8 +144,8 @@ internal sealed partial class FactSet(FactLimits limits)
     /// <param name="since">The reader's position. Afterwards, the position that it has when it has applied the delta.</param>
     public FactsWritten WriteDelta(ref WireWriter writer, NodeInstance owner, ref FactsPosition since)
     {
-        // A reader that missed tombstones that were removed here cannot learn of those deletions from later facts. A reader of the snapshot that
-        // belongs to this floor can, and continues.
+        // A reader below the floor may have missed deletions whose tombstones were removed here, so it gets a snapshot from the start. If it has the
+        // same floor, it is already receiving that snapshot, and continues at its version.
         var continues = since.Version >= Floor || since.Floor == Floor;
         var after = continues ? since.Version : 0;
         var room = writer.Remaining - FactsDelta.SizeOfHeader(owner);

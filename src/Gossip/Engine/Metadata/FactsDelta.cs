@@ -60,8 +60,8 @@ internal ref struct FactsDelta
     public static void WriteEntry(ref WireWriter writer, Fact fact) => writer.Bytes(EntryField, fact.Encoded);
 
     /// <summary>
-    /// Reads and checks a delta without allocating. Stamps must rise and lie between <see cref="After"/> and <see cref="Upto"/>. The caller, which
-    /// has a clock, must check that <see cref="Upto"/> and <see cref="Floor"/> do not lie in the future.
+    /// Reads and checks a delta without allocating. Stamps must rise and lie between <see cref="After"/> and <see cref="Upto"/>. This method has no
+    /// clock, so it does not check whether <see cref="Upto"/> and <see cref="Floor"/> lie in the future.
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> body, out FactsDelta delta)
     {

@@ -100,7 +100,7 @@ internal sealed class OptionSection
             list.Add(entry);
         }
 
-        // An empty environment variable looks like an empty list in a file.
+        // Only a warning, because an empty environment variable cannot be told from a list that a file leaves empty on purpose.
         if (protects && list.Count == 0)
         {
             Warnings.Add($"{Path(key)} is empty, and protects nothing. If it comes from a variable, set the variable.");
@@ -134,8 +134,8 @@ internal sealed class OptionSection
     }
 
     /// <summary>
-    /// Reads a subsection with options. A subsection without options stands for the defaults: <c>{}</c>, <c>true</c> and <c>null</c>, which the
-    /// configuration does not distinguish from <c>{}</c>.
+    /// Reads a subsection with options. The values <c>{}</c>, <c>true</c> and <c>null</c> all select the defaults. The configuration cannot distinguish
+    /// <c>null</c> from <c>{}</c>.
     /// </summary>
     /// <param name="key">The subsection.</param>
     /// <param name="get">Gets the object for its options, or creates it.</param>

@@ -25,7 +25,7 @@ public sealed class GossipWebEndpoint
     private readonly LogLimit _warnings;
     private readonly CancellationToken _closing;
 
-    /// <summary>Creates an endpoint of a node. One endpoint has to answer all requests of a node.</summary>
+    /// <summary>Creates an endpoint of a node. Use the same instance for all requests to that node.</summary>
     /// <param name="node">The node, which need not run yet.</param>
     public GossipWebEndpoint(GossipNode node)
         : this(node, CancellationToken.None)
@@ -56,8 +56,9 @@ public sealed class GossipWebEndpoint
     public bool MustListenFirst { get; private init; }
 
     /// <summary>
-    /// Creates an endpoint of the node of an application (<c>AddGossip</c>). When the application begins to stop, the node leaves the cluster, because a web server stops only after its WebSockets have closed.
-    /// The node of a silo leaves later: at first, only the connections that this endpoint accepted close. With <see cref="GossipOptions.WebOnly"/>, the node or its silo stops before the web server begins to.
+    /// Creates an endpoint for the node that <c>AddGossip</c> registered. When the application begins to stop, the node leaves the cluster, because a
+    /// web server stops only after its WebSockets have closed. The node of a silo leaves later: at first, only the connections that this endpoint
+    /// accepted are closed. With <see cref="GossipOptions.WebOnly"/>, the node or its silo stops before the web server begins to stop.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <returns>The endpoint.</returns>
@@ -83,7 +84,7 @@ public sealed class GossipWebEndpoint
     }
 
     /// <summary>
-    /// Whether <see cref="GossipOptions.AllowedNetworks"/> contains an address. Close connections from all others without an answer.
+    /// Whether <see cref="GossipOptions.AllowedNetworks"/> is empty or contains the address. If not, close the connection without an answer.
     /// </summary>
     /// <param name="remote">The address that a connection comes from; null when it is not known.</param>
     /// <returns>True when requests from there may be answered.</returns>
@@ -92,7 +93,7 @@ public sealed class GossipWebEndpoint
     /// <summary>Answers a request. A request that asks for a WebSocket takes as long as the connection lasts.</summary>
     /// <param name="request">The request.</param>
     /// <param name="cancellationToken">Fires when the client has given the request up.</param>
-    /// <returns>The answer to send; null after a WebSocket.</returns>
+    /// <returns>The answer to send; null when the request was upgraded to a WebSocket, which has then closed.</returns>
     public async Task<GossipWebAnswer?> AnswerAsync(GossipWebRequest request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -147,7 +148,9 @@ public sealed class GossipWebEndpoint
         return _node.HasRoomForLink ? null : GossipWebAnswer.Refuse(HttpStatusCode.ServiceUnavailable, HttpAnswer.NoRoom);
     }
 
-    /// <summary>Logs a refusal, except those that browsers cause, and the peers of a node that restarted.</summary>
+    /// <summary>
+    /// Logs a refusal, unless it is expected: a browser opened the URL (426), or a peer used an HTTP session that has ended, as after a restart (410).
+    /// </summary>
     private GossipWebAnswer Warned(GossipWebRequest request, GossipWebAnswer refusal)
     {
         if (refusal.Status is not (HttpStatusCode.Gone or HttpStatusCode.UpgradeRequired) && _warnings.TryTake())

@@ -10,7 +10,9 @@ public sealed class GossipWebRequest
     /// <summary>The method, such as <c>GET</c>.</summary>
     public required string Method { get; init; }
 
-    /// <summary>The address that the connection comes from: of a proxied request the proxy's. Default: null, which counts as this machine.</summary>
+    /// <summary>
+    /// The address that the connection comes from. For a proxied request, it is the proxy's address. Default: null, which counts as this machine.
+    /// </summary>
     public IPEndPoint? Remote { get; init; }
 
     /// <summary>The header <c>Authorization</c>. Default: null, and the request has none.</summary>

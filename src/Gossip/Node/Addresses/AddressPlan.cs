@@ -8,13 +8,14 @@ namespace Gossip.Node;
 internal sealed class AddressPlan : IDisposable
 {
     /// <summary>
-    /// The number of ports, from the default one on, that a start without options tries. It exceeds the number of nodes that parallel tests start on
-    /// one machine.
+    /// The maximum number of ports that a node without a bind address tries, starting at the default port. It exceeds the number of nodes that parallel
+    /// tests start on one machine.
     /// </summary>
     private const int DeveloperPorts = 256;
 
     /// <summary>
-    /// The smallest number of those ports that are used as seeds. The ports below the node's own are always used, because other processes have them.
+    /// The minimum number of loopback ports, starting at the default port, that a node without options uses as seeds. The ports below the node's own
+    /// are always used, because other processes have them.
     /// </summary>
     private const int GuessedSeeds = 16;
 

@@ -97,11 +97,14 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         return StandsForLoopback(address, advertised) && FromOutside(bind, machine) is { } own ? own with { Port = advertised.Port } : advertised;
     }
 
-    /// <summary>Chooses the address of a name that others can reach, with the bound address family.</summary>
+    /// <summary>Chooses one of a name's addresses. It prefers those that are not loopback, and among them the given address family.</summary>
     private static NodeEndpoint Best(IEnumerable<NodeEndpoint> endpoints, bool isIpv4) =>
         endpoints.OrderBy(static endpoint => endpoint.IsLoopback).ThenBy(endpoint => endpoint.IsIpv4 != isIpv4).First();
 
-    /// <summary>Whether a machine's own name is loopback, as with Debian's 127.0.1.1. Other nodes would dial themselves.</summary>
+    /// <summary>
+    /// Whether a host name other than localhost resolves to loopback, as a Debian machine's own name does (127.0.1.1). If that address were advertised,
+    /// other nodes would dial themselves.
+    /// </summary>
     private static bool StandsForLoopback(GossipAddress address, in NodeEndpoint endpoint) =>
         address.Ip is null && endpoint.IsLoopback && !SeedLookup.IsLocalhost(address.Host);
 

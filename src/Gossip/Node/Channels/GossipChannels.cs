@@ -8,10 +8,10 @@ namespace Gossip;
 /// </summary>
 public sealed class GossipChannels : IAsyncDisposable
 {
-    /// <summary>The number of messages that each channel holds.</summary>
+    /// <summary>The maximum number of messages that each channel holds.</summary>
     public const int Capacity = 1024;
 
-    /// <summary>The number of messages of the outbox that are sent at the same time. A slow target then delays only its own message.</summary>
+    /// <summary>The maximum number of messages of the outbox that are sent at the same time. A slow target then delays only its own message.</summary>
     private const int Concurrency = 64;
 
     /// <summary>Readers of a channel expect the messages of one sender in the order in which they were sent.</summary>
@@ -47,7 +47,7 @@ public sealed class GossipChannels : IAsyncDisposable
 
     /// <summary>Gets the received messages. Reliable messages of one sender and one type are in the order in which they were sent.</summary>
     /// <remarks>
-    /// While the channel is full, handlers wait. So the sender of a reliable message learns that it was handled only when it is in the channel.
+    /// While the channel is full, handlers wait. So a reliable message is reported to its sender as handled only after it has entered the channel.
     /// Messages for which no handler has room are refused.
     /// </remarks>
     public ChannelReader<MessageContext> Inbox => _inbox.Reader;

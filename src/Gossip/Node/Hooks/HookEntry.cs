@@ -6,10 +6,10 @@ namespace Gossip.Node;
 /// <summary>A hook with its own queue. So a hook that is slow, hangs or throws does not disturb the node or other hooks.</summary>
 internal sealed class HookEntry : IDisposable
 {
-    /// <summary>The number of events that can wait for a slow hook. Then the oldest are dropped.</summary>
+    /// <summary>The maximum number of events that wait for a slow hook. Beyond it, the oldest are dropped.</summary>
     public const int Capacity = 1024;
 
-    /// <summary>The size of the messages, in bytes, to which waiting events can refer. Then the newest events are dropped.</summary>
+    /// <summary>The maximum total size in bytes of the messages that waiting events refer to. Beyond it, the newest events are dropped.</summary>
     public const long MaxBytes = 16 << 20;
 
     private readonly Channel<NodeEvent> _queue;
@@ -44,7 +44,7 @@ internal sealed class HookEntry : IDisposable
         }
     }
 
-    /// <summary>Starts to report the members of one process start of the node.</summary>
+    /// <summary>Starts to pass the changes of members in the node's views to the hook.</summary>
     public void Watch(ViewFeed views) => _ = Task.Run(() => WatchAsync(views));
 
     /// <summary>Accepts no further events. The hook still gets those in the queue.</summary>

@@ -67,7 +67,7 @@ internal sealed class HookFeed(ILogger logger) : IMessagingHooks
     public bool Wants<TEvent>()
         where TEvent : NodeEvent => _entries.Any(static entry => entry.Wants(typeof(TEvent)));
 
-    /// <summary>Reports the members of one process start of the node to the hooks that want them.</summary>
+    /// <summary>Starts to pass the changes of members in the node's views to the hooks that want them.</summary>
     public void Watch(ViewFeed views)
     {
         lock (_gate)

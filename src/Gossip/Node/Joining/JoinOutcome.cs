@@ -6,7 +6,7 @@ namespace Gossip.Node;
 /// <summary>The outcome of a join through one endpoint of an address.</summary>
 internal readonly record struct JoinOutcome(JoinResult Result, NodeEndpoint Through)
 {
-    /// <summary>The number of failures in one message. A name could have hundreds of silent addresses.</summary>
+    /// <summary>The maximum number of failures in one message. A name could have hundreds of silent addresses.</summary>
     private const int MaxQuoted = 8;
 
     /// <summary>

@@ -49,8 +49,9 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
     }
 
     /// <summary>
-    /// Handles a report that the keys differ. It ends only the wait of joins through that endpoint. The report is not authenticated, but its sender
-    /// could also break the connection. The engine ignores it, so a valid answer that arrives later still counts.
+    /// Handles a report that the keys differ. It ends only the wait of joins through that endpoint. The report is not authenticated, which is
+    /// acceptable because a forger could just as well break the connection. The engine does not see the report, so a valid answer that arrives later
+    /// still counts.
     /// </summary>
     public void OnKeyMismatch(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.KeyMismatch);
 

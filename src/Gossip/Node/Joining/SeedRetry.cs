@@ -18,14 +18,14 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
     public static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The longest time between two attempts of a member. It can be long, because a node that starts at a seed also looks for the other members.
+    /// The longest time between two attempts of a member. It can be long, because a node that starts at a seed's address itself looks for the other members.
     /// </summary>
     public static readonly TimeSpan LastDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>The longest time between two attempts of a client. It is shorter, because no node looks for clients.</summary>
     public static readonly TimeSpan LastDelayOfClient = TimeSpan.FromSeconds(5);
 
-    /// <summary>How many seeds that failed for the same reason are logged one by one. A list may have thousands.</summary>
+    /// <summary>The maximum number of failed seeds that are logged individually for each reason. A list may have thousands.</summary>
     private const int MaxFailuresLogged = 8;
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
     private static readonly TimeSpan AskDelay = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, bool> _seeds = []; // and whether the seed is a default port
+    private readonly Dictionary<string, bool> _seeds = []; // value: whether the seed is a guessed default port
     private readonly HashSet<string> _absent = []; // seeds whose failure was logged
     private IReadOnlyList<string> _provided = []; // the latest seeds of the providers
     private readonly ConcurrentDictionary<NodeEndpoint, NodeId> _endpoints = new(); // the node that accepted this one at an endpoint; it may have another address in the view
@@ -45,7 +45,7 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
     /// <summary>All seeds, without duplicates.</summary>
     public IReadOnlyList<string> All => Present(withGuesses: true);
 
-    /// <summary>Adds seeds. The default ports of a start without options are often absent, which is normal.</summary>
+    /// <summary>Adds seeds. Guessed seeds are the default ports that a node without options tries. It is normal that no node listens there.</summary>
     public void Add(IEnumerable<string> seeds, bool guessed)
     {
         lock (_gate)
@@ -115,7 +115,10 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
         }
     }
 
-    /// <summary>Logs the results of joins. A silent seed is a warning while this node is alone. For a node with other members, or after the others left in good order, it is most likely a restart, and logged once.</summary>
+    /// <summary>
+    /// Logs the results of joins. A seed that does not answer causes a warning while this node is alone. If the node has other members, or they left in
+    /// good order, the seed is most likely restarting. That is logged only once.
+    /// </summary>
     public void Report(IReadOnlyList<JoinResult> results, TimeSpan delay)
     {
         foreach (var result in results.Where(static result => result.Succeeded))
@@ -178,7 +181,8 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
             return await joiner.JoinAsync(seed.Address, cancellationToken).ConfigureAwait(false); // the result explains why the name has no address
         }
 
-        // One host is enough, because this node soon knows all its members. Missing ones are tried at the next attempt.
+        // One successful join is enough, because this node soon learns all members that the accepting node knows. Endpoints that are still unknown then
+        // are tried at the next attempt.
         var (result, through) = await joiner.JoinAsync(seed.Address, seed.Endpoints, cancellationToken).ConfigureAwait(false);
         if (result.By is { } by)
         {

@@ -73,8 +73,8 @@ public class GossipOptions
     public string? SeedsFile { get; set; }
 
     /// <summary>
-    /// Providers of seeds that are known only at run time. See <see cref="SeedProvider"/> for ready-made ones. Default: none. A host adds one for its
-    /// configuration.
+    /// Providers of seeds that are known only at run time. See <see cref="SeedProvider"/> for ready-made ones. Default: none. <c>AddGossip</c> adds a
+    /// provider that reads the seeds in the application's configuration.
     /// </summary>
     [JsonIgnore] // options are often logged as JSON, and providers are code
     public IList<ISeedProvider> SeedProviders { get; } = [];
@@ -142,13 +142,13 @@ public class GossipOptions
     /// TLS.
     /// </summary>
     /// <remarks>
-    /// TLS does not protect datagrams. Without <see cref="EncryptionKeys"/>, a node with TLS uses none, as with <see cref="TcpOnly"/>.
+    /// TLS does not protect datagrams. Without <see cref="EncryptionKeys"/>, a node with TLS uses no datagrams, as with <see cref="TcpOnly"/>.
     /// </remarks>
     public TlsOptions? Tls { get; set; }
 
     /// <summary>
-    /// Opens connections in a way of your own, such as through an overlay network. The node calls it for each dial, before its own ways. It carries
-    /// no datagrams: set <see cref="TcpOnly"/> or <see cref="WebOnly"/> on nodes that only this dialer can reach. Default: null.
+    /// Opens connections in a way of your own, such as through an overlay network. The node calls it for each dial, before it tries its built-in
+    /// transports. It carries no datagrams: set <see cref="TcpOnly"/> or <see cref="WebOnly"/> on nodes that only this dialer can reach. Default: null.
     /// </summary>
     [JsonIgnore]
     public IGossipDialer? Dialer { get; set; }
@@ -167,18 +167,19 @@ public class GossipOptions
     public IList<string> EncryptionKeys { get; } = [];
 
     /// <summary>
-    /// Whether other members may change this node's keys with <see cref="GossipKeys.AddEverywhereAsync"/> and the methods that follow it. Set it to false
-    /// where you distribute keys to each node yourself. Default: true.
+    /// Whether other members may change this node's keys with <see cref="GossipKeys.AddEverywhereAsync"/> and the related methods
+    /// <c>UseEverywhereAsync</c> and <c>RemoveEverywhereAsync</c>. Set it to false where you distribute keys to each node yourself. Default: true.
     /// </summary>
     /// <remarks>
-    /// A member that can ask for a change has a key, so it can already read and write all traffic. But a changed key stays valid when the key of that
-    /// member is removed.
+    /// A member that can ask for a change has a key, so it can already read and write all traffic. But a key that this member adds stays valid after
+    /// its original key is removed, so the member could keep its access.
     /// </remarks>
     public bool AllowKeyChanges { get; set; } = true;
 
     /// <summary>
     /// Whether other nodes may change this node's tags and metadata, with <see cref="GossipNode.UpdateAsync(NodeId, Action{NodeUpdate}, CancellationToken)"/>
-    /// or the command <c>gossip</c>. This holds for all members and clients of the cluster, so use <see cref="EncryptionKeys"/>. Default: false.
+    /// or the command <c>gossip</c>. Every member and client of the cluster may then do so, so restrict access with <see cref="EncryptionKeys"/>.
+    /// Default: false.
     /// </summary>
     public bool AllowUpdates { get; set; }
 
@@ -205,7 +206,8 @@ public class GossipOptions
     public int MaxDatagramSize { get; set; } = DefaultMaxDatagramSize;
 
     /// <summary>
-    /// The largest number of members that the node remembers, including dead ones. Further nodes are refused. 2 to 65 536. Default: 16 384.
+    /// The largest number of members that the node remembers, including dead ones. At the limit, a new node replaces a dead or left member, and is
+    /// refused if there is none. 2 to 65 536. Default: 16 384.
     /// </summary>
     public int MaxMembers { get; set; } = DefaultMaxMembers;
 

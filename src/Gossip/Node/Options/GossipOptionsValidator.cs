@@ -105,7 +105,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             $"{option} contains a control character, or text that is not valid Unicode: remove it where the option is set.");
 
     /// <summary>
-    /// Refuses what the configuration removes around a value, because nodes compare names exactly. Code gets it from a file or an environment variable.
+    /// Refuses spaces and quotation marks around a name, because nodes compare names exactly. The configuration reader removes them. But a value set in
+    /// code can still have them, if it came from a file or an environment variable.
     /// </summary>
     private static void CheckEnds(string where, string? name, List<string> failures) => Require(name is null || name.Any(char.IsControl) || TextValue.Bare(name) == name, failures,
         $"{where} '{name}', with blanks or quotation marks around it: remove them where the value comes from. Other nodes would not find it under the name without them.");

@@ -15,7 +15,7 @@ internal static class OptionWarnings
 
         foreach (var tag in options.Tags.Where(static tag => tag.Contains(',', StringComparison.Ordinal)))
         {
-            GossipLog.TagWithComma(logger, tag); // the configuration splits it, code does not
+            GossipLog.TagWithComma(logger, tag); // only tags from the configuration are split at commas, not tags set in code
         }
 
         foreach (var (option, text) in Texts(options))
@@ -27,7 +27,7 @@ internal static class OptionWarnings
         }
     }
 
-    /// <summary>The options in which any text is valid, so that no check refuses a variable.</summary>
+    /// <summary>Gets the free-text options. Validation does not refuse an unexpanded variable in them, so they need a warning.</summary>
     private static IEnumerable<(string Option, string? Text)> Texts(GossipOptions options) =>
     [
         (nameof(options.ClusterName), options.ClusterName),

@@ -15,7 +15,9 @@ internal static class TableOptionsCheck
 
     private const int MaxZoneBytes = 256;
 
-    /// <summary>The limit exists because results are remembered for twice as long. See docs/agreement.md.</summary>
+    /// <summary>
+    /// The longest allowed operation timeout: half of the time for which the results of changes are remembered for retries. See docs/agreement.md.
+    /// </summary>
     private static readonly TimeSpan MaxOperationTimeout = TimeSpan.FromMinutes(2);
 
     public static void Check(GossipOptions options, bool isLoopback, List<string> failures)

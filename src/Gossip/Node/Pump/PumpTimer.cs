@@ -9,12 +9,12 @@ namespace Gossip.Node;
 internal sealed class PumpTimer : IAsyncDisposable
 {
     /// <summary>
-    /// The resolution of the clock that timers use: 4 ms on Linux, 16 ms on Windows. Timers can fire early by that time. Waiting for the rest in
-    /// milliseconds would only wake the thread several times.
+    /// The most time that is added to a wait. Timers can fire early by the resolution of their clock: 4 ms on Linux, 16 ms on Windows. Without the
+    /// addition, the thread would wake several times to wait for the remaining milliseconds.
     /// </summary>
     private static readonly long Grain = TimeSpan.FromMilliseconds(4).Ticks;
 
-    /// <summary>The largest extension of a short wait, as a fraction of it.</summary>
+    /// <summary>A wait is extended by at most 1 / <c>GrainPart</c> of its length.</summary>
     private const int GrainPart = 16;
 
     private readonly PumpClock _clock;
@@ -45,7 +45,7 @@ internal sealed class PumpTimer : IAsyncDisposable
     public void Arm(long deadline)
     {
         Volatile.Write(ref _deadline, deadline);
-        Interlocked.MemoryBarrier(); // the reader writes when it wakes, and then reads the deadline: so one of the two sees the other
+        Interlocked.MemoryBarrier(); // the reader writes _readerWakes and then reads _deadline, so at least one thread sees the other's write
         if (Volatile.Read(ref _readerWorks) || Volatile.Read(ref _readerWakes) <= deadline)
         {
             return;

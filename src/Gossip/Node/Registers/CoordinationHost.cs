@@ -60,7 +60,8 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         {
             var seen = -1L;
 
-            // Reads fail at once when the pump has ended. Many watches that tried again would take all threads from the completion of the feed.
+            // Reads fail at once when the pump has ended. If many watches kept retrying, they would occupy all threads, and none would be free to
+            // complete the version feed.
             while (!Agreement.Ended.IsCompleted && _versions.Read(out var latest, out var next))
             {
                 if (seen >= 0 && latest <= seen)

@@ -38,7 +38,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     private CoordinationHost? _host;
 
     /// <param name="node">The parts of the node.</param>
-    /// <param name="table">The table, which names the register.</param>
+    /// <param name="table">The table, whose hidden row identifies the register and its first voters.</param>
     /// <param name="random">The random source for identities. No other part of the node uses it.</param>
     public NodeCoordination(RegisterHosting node, NodeTable table, SeededRandom random)
     {
@@ -76,7 +76,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         }
     }
 
-    /// <summary>Handles a packet of the register. It also shows a voter that the register exists.</summary>
+    /// <summary>Handles a packet of the register. If this node has not opened the register yet, the packet proves that it exists and starts a search.</summary>
     public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet)
     {
         if (Host is { } host)
@@ -126,7 +126,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _opening.WaitAsync().ConfigureAwait(false); // a call that opens it now ends by itself, because the node stops
+        await _opening.WaitAsync().ConfigureAwait(false); // waits for a running OpenAsync, which the stop of the node cancels
         if (Host is { } host)
         {
             await _rowKeeper.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -17,7 +17,7 @@ internal sealed class NodeTable : IAsyncDisposable
     /// <summary>Opens the node's part in the table. Nothing is sent before the agreement is started.</summary>
     /// <param name="node">The parts of the node that the table uses.</param>
     /// <param name="isDeveloper">Whether the node was started without options. See <see cref="GossipOptions.Seeds"/>.</param>
-    /// <param name="random">The source of random names.</param>
+    /// <param name="random">The source of the store's identity and of the engine's random seed.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     public static async Task<NodeTable> OpenAsync(RegisterHosting node, bool isDeveloper, SeededRandom random, CancellationToken cancellationToken)
     {
@@ -45,8 +45,8 @@ internal sealed class NodeTable : IAsyncDisposable
         };
 
     /// <summary>
-    /// Gets the bootstrap plan of a node whose list names the other nodes. The node itself is also a bootstrap node, if the others have the same list
-    /// with it.
+    /// Gets the bootstrap plan from the seeds. A voting node that is missing from its seeds adds itself. Such a list counts only if all nodes in it
+    /// arrive at the same list.
     /// </summary>
     private static BootstrapPlan Listed(ImmutableArray<NodeEndpoint> seeds, NodeEndpoint own, bool votes)
     {

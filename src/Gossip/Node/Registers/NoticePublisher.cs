@@ -3,7 +3,10 @@ using Gossip.Engine;
 
 namespace Gossip.Node;
 
-/// <summary>Announces the node's notice by gossip: the latest one, at once after a quiet time, and otherwise at intervals.</summary>
+/// <summary>
+/// Announces the node's latest <c>AgreementNotice</c> by gossip. The first change after a quiet time is announced at once, and further ones at
+/// intervals.
+/// </summary>
 internal sealed class NoticePublisher : IAsyncDisposable
 {
     /// <summary>The shortest interval. Watchers of the table need changes soon, but a burst of commits must not become a burst of gossip.</summary>

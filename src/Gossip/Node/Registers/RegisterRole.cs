@@ -8,7 +8,7 @@ namespace Gossip.Node;
 /// <param name="Facts">The facts in which nodes publish what they know of the register.</param>
 /// <param name="FirstMessage">The kind of its first message. The others follow in the order of <see cref="MessageKind.AcceptorRequest"/> and its successors.</param>
 /// <param name="Unavailable">Creates the error for a call that had no answer in time, from the message and whether the change may still happen.</param>
-/// <param name="Superseded">Creates the error for a node whose register was replaced without it, from the message.</param>
+/// <param name="Superseded">Creates the error from a message, for a node that still has a register which the other members have replaced.</param>
 internal sealed record RegisterRole(
     string Name, RegisterFacts Facts, MessageKind FirstMessage, Func<string, bool, GossipException> Unavailable, Func<string, GossipException> Superseded)
 {

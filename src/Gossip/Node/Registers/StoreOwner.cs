@@ -36,11 +36,11 @@ internal static class StoreOwner
             + $"because otherwise two nodes would vote as one. If it is this node's own directory, leave {nameof(GossipOptions.NodeId)} out, because the directory contains it.");
     }
 
-    /// <summary>Gets the options that are stored in the data directory. A node id that is a UUID is not a name.</summary>
+    /// <summary>Gets the options that are stored in the data directory. The node id is included only if it is a name, not a UUID.</summary>
     public static StoreLabel Label(GossipOptions options) =>
         new(options.ClusterName, options.ServiceId, options.NodeId is { } id && !NodeId.TryParse(id, null, out _) ? id : "");
 
-    /// <summary>Whether the directory belongs to a node. A directory without a name accepts any.</summary>
+    /// <summary>Whether the directory belongs to a node. If the directory stores no node name, every name matches.</summary>
     private static bool IsOf(StoreIdentity kept, string id, StoreLabel label) =>
         label.Name.Length > 0 ? kept.Label is not { Name: { Length: > 0 } name } || name == label.Name : kept.Node == NodeId.Parse(id);
 }

@@ -88,8 +88,8 @@ public sealed class TableRecoveryException : GossipException
 }
 
 /// <summary>
-/// This node's table has no majority, and reachable members use another successor of it, which has one. The two never merge, and a retry does not
-/// help. Stop this node, remove its data directory, and start it again.
+/// Thrown when this node's table has no majority, and reachable members use a different successor table that has a majority. The two never merge, and a
+/// retry does not help. Stop this node, remove its data directory, and start it again.
 /// </summary>
 public sealed class TableSupersededException : GossipException
 {

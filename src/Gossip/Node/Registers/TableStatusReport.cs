@@ -41,7 +41,7 @@ internal static class TableStatusReport
             return new TableAcceptor(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state);
         }
 
-        // A restarted node may have another store, whose notice says nothing about this one.
+        // A restarted node may have a new store. Its notice then says nothing about the store that is listed as the voter.
         var peer = engine.Peers.GetValueOrDefault(voter.Node);
         return new TableAcceptor(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
     }

@@ -167,7 +167,7 @@ internal static class GossipAddressParser
     }
 
     /// <summary>
-    /// Parses a URL. Its host follows the rules of all addresses, because <see cref="Uri"/> would read 010.0.0.1 as 8.0.0.1.
+    /// Parses a URL. Its host is checked as strictly as that of a socket address, because <see cref="Uri"/> would read 010.0.0.1 as 8.0.0.1.
     /// </summary>
     private static bool TryParseUrl(string text, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
     {

@@ -14,8 +14,8 @@ internal static partial class TextValue
     private const string CommaOnly = ",";
 
     /// <summary>
-    /// The separators of addresses and networks. Spaces are none of them in a text with '|', which joins two addresses of one node, because spaces
-    /// may surround the '|'.
+    /// The separators of addresses and networks. In a text with '|', which joins two addresses of one node, spaces do not separate entries, because
+    /// they may surround the '|'.
     /// </summary>
     private const string AnySeparator = ",; \t\r\n";
     private const string NoBlanks = ",;\r\n";
@@ -47,9 +47,9 @@ internal static partial class TextValue
         return Bare(text).Split(separators.ToCharArray(), StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(Bare);
     }
 
-    /// <summary>Whether a list in one value has an empty entry, as a variable that is not set leaves it.</summary>
+    /// <summary>Whether a comma-separated list has an empty entry, such as an unset variable leaves behind.</summary>
     /// <param name="text">The value.</param>
-    /// <param name="mayEndWithComma">Whether a comma at the end is only a habit, and no empty entry.</param>
+    /// <param name="mayEndWithComma">Whether a comma at the end is allowed, and does not count as an empty entry.</param>
     public static bool HasGap(string? text, bool mayEndWithComma)
     {
         var parts = Bare(text ?? "").Split(',');
@@ -97,7 +97,9 @@ internal static partial class TextValue
     public static bool TryChoice<T>(string text, out T choice)
         where T : struct, Enum => Enum.TryParse(text, ignoreCase: true, out choice) && Enum.IsDefined(choice);
 
-    /// <summary>A bare name must be in capitals, because other texts may contain a '$' as well.</summary>
+    /// <summary>
+    /// Matches a variable. In the form <c>$NAME</c>, without brackets, the name must be in capitals, because other texts may contain a '$' as well.
+    /// </summary>
     [GeneratedRegex(@"\$[A-Z_][A-Z0-9_]{0,99}\b|\$\{\w[^}]{0,99}\}|\$\(\w{1,99}\)|%[A-Za-z_]\w{0,99}%", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 1000)]
     private static partial Regex VariablePattern();
 }

@@ -64,7 +64,7 @@ internal sealed class CertificateCheck(TlsOptions options)
         };
     }
 
-    /// <summary>Whether the owner of the certificate may identify itself as a node. Without a certificate it may be any node.</summary>
+    /// <summary>Whether the owner of the certificate may identify itself as a node. A peer without a certificate may claim any node id.</summary>
     public bool IsFor(X509Certificate2? certificate, NodeId node)
     {
         if (certificate is null)

@@ -8,8 +8,8 @@ namespace Gossip;
 /// <summary>
 /// Protects the TCP connections between nodes with TLS. Set it on all nodes, see <see cref="GossipOptions.Tls"/>. Each node has a certificate and
 /// accepts nodes whose certificate was issued by an authority that it trusts. The addresses of nodes can change, so certificates need not contain
-/// them; <see cref="PeerName"/> requires a common name. Certificate files are read again for each new connection, so they can be replaced without a
-/// restart. Existing connections stay open.
+/// them; <see cref="PeerName"/> can require one DNS name that all certificates share. Certificate files are read again for each new connection, so they
+/// can be replaced without a restart. Existing connections stay open.
 /// </summary>
 public sealed class TlsOptions
 {

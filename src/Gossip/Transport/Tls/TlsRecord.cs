@@ -27,7 +27,8 @@ internal static class TlsRecord
     public static bool Begins(ReadOnlySpan<byte> bytes) => bytes is [Alert or Handshake, MajorVersion, _, _, _, ..];
 
     /// <summary>
-    /// Whether a record begins where a frame is expected. The length of a frame can look like the start of a record, but a packet follows it.
+    /// Whether a record begins where a frame is expected. The length of a frame can look like the start of a record, so the packet's magic byte after the
+    /// length tells them apart.
     /// </summary>
     public static bool BeginsInPlaceOfFrame(ReadOnlySpan<byte> bytes) => Begins(bytes) && bytes[3..] is not [0, PacketHeader.Magic, ..];
 }

@@ -2,7 +2,10 @@ using Gossip.Wire;
 
 namespace Gossip.Engine;
 
-/// <summary>Answers requests for broadcasts: datagrams by datagrams, and frames on the same connection. Each large broadcast gets a frame of its own.</summary>
+/// <summary>
+/// Answers requests for broadcasts. A request in a datagram is answered with datagrams, and a request in a frame on its connection. Each large
+/// broadcast gets a frame of its own.
+/// </summary>
 /// <remarks>Broadcasts beyond the limits are not sent. The other node requests them again.</remarks>
 internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow window)
 {
@@ -12,7 +15,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     /// <summary>The field with the message of kind <see cref="MessageKind.Broadcast"/>.</summary>
     public const int BodyField = 2;
 
-    /// <summary>The room in bytes for keys and lengths around a copy.</summary>
+    /// <summary>The bytes reserved for the age, field keys and lengths around a broadcast in an answer.</summary>
     private const int Framing = 32;
 
     private readonly AnswerBudget _budget = new(BroadcastLimits.AnswerBurst, BroadcastLimits.AnswerBytesPerSecond);
@@ -116,7 +119,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
 
     private void Write(ref WireWriter writer, KeptBroadcast kept)
     {
-        // The length is known before the body is written, which avoids moving a large body behind a longer length.
+        // The length is computed first. If it were filled in afterwards, a large body would have to be moved to make room for it.
         Span<byte> age = stackalloc byte[Framing];
         var start = new WireWriter(age);
         start.Number(AgeField, (ulong)Math.Max(0, (context.Now.Ticks - kept.SentAt) / TimeSpan.TicksPerMillisecond));

@@ -1,21 +1,23 @@
 namespace Gossip.Engine;
 
-/// <summary>The limits of broadcast repair, whatever members send.</summary>
+/// <summary>The limits of broadcast repair. They apply regardless of what other members send.</summary>
 internal static class BroadcastLimits
 {
     /// <summary>The default time for which members keep broadcasts for others that missed them.</summary>
     public static readonly TimeSpan DefaultWindow = TimeSpan.FromSeconds(30);
 
-    /// <summary>The most broadcasts kept of one origin: half of the numbers that its receivers can tell apart (a window of 1024).</summary>
-    /// <remarks>The other half is for numbers of sends that were given up. So a repaired broadcast is never too old to tell whether it was handled.</remarks>
+    /// <summary>The most broadcasts kept per origin (sending node): half of the 1024 message numbers that a receiver remembers to detect duplicates.</summary>
+    /// <remarks>
+    /// The other half allows for numbers that abandoned sends used up. So a receiver can always tell whether it has handled a repaired broadcast.
+    /// </remarks>
     public const int PerOrigin = 512;
 
-    /// <summary>The most broadcasts kept altogether. A larger number of small ones would need more memory around them than for themselves.</summary>
+    /// <summary>The most broadcasts kept altogether. With more, the bookkeeping for small broadcasts would take more memory than their content.</summary>
     public const int MaxKept = 8192;
 
     /// <summary>
-    /// The most origins whose numbers are remembered. It exceeds the number that can have a kept broadcast, so that there is always one to
-    /// forget.
+    /// The most origins whose numbers are remembered. It exceeds <c>MaxKept</c>, so at the limit there is always an origin without kept broadcasts that
+    /// can be forgotten.
     /// </summary>
     public const int MaxOrigins = 2 * MaxKept;
 
@@ -34,8 +36,8 @@ internal static class BroadcastLimits
     public const int DefaultBytes = 16 * 1024 * 1024;
 
     /// <summary>
-    /// The part of the window, as a divisor, for a node's own broadcasts that are still spreading. With more, they would push each other
-    /// out before others have them.
+    /// A node's own broadcasts that are still spreading may fill at most 1 / <c>OwnShare</c> of the window. With more, they would push each other out
+    /// before other members have them.
     /// </summary>
     public const int OwnShare = 2;
 
@@ -45,7 +47,7 @@ internal static class BroadcastLimits
     /// <summary>The most small broadcasts that are requested at the same time: about as many as fit the queue of a node's handlers.</summary>
     public const int MaxSmallAsked = 512;
 
-    /// <summary>The most large broadcasts that are requested at the same time: four of 4 MiB.</summary>
+    /// <summary>The most large broadcasts that are requested at the same time. Each has up to 4 MiB.</summary>
     public const int MaxLargeAsked = 4;
 
     /// <summary>The most broadcasts requested by one datagram. For more, a stream is used, which carries that many answers better.</summary>
@@ -57,7 +59,7 @@ internal static class BroadcastLimits
     /// <summary>The most bytes that answer one frame. A single larger broadcast is still sent.</summary>
     public const int MaxAnswerBytes = 1024 * 1024;
 
-    /// <summary>The number of unanswered requests after which a broadcast is given up. Another announcement begins anew.</summary>
+    /// <summary>The number of unanswered requests after which a broadcast is given up. If it is announced again, the count restarts.</summary>
     public const int MaxAsks = 6;
 
     /// <summary>The most bytes per second that a node sends in answers, half of a Gbit/s, however often it is asked.</summary>

@@ -16,7 +16,7 @@ internal sealed class BroadcastRepair
     private const int RangeField = 1;
     private const int AsksField = 2;
 
-    /// <summary>The most bytes after the ranges of a digest: the question, and a length that takes more than one byte.</summary>
+    /// <summary>The bytes reserved after the ranges of a digest: for the flag that asks for an answer, and for a length prefix of more than one byte.</summary>
     private const int DigestEnd = 4;
 
     /// <summary>
@@ -198,8 +198,8 @@ internal sealed class BroadcastRepair
     }
 
     /// <summary>
-    /// Sends a digest, as a datagram if all of it fits. Otherwise a neighbour receives it over a stream, and any other member only a part
-    /// of it: streams to random members would soon lead to all of them.
+    /// Sends a digest, as a datagram if all of it fits. Otherwise a neighbour receives it over a stream, and any other member receives only the part
+    /// that fits. With streams to random members, this node would soon have a connection to every member.
     /// </summary>
     private void SendDigest(Member? member, bool mayDial)
     {

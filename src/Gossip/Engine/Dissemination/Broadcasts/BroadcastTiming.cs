@@ -24,6 +24,6 @@ internal sealed record BroadcastTiming(ProtocolTiming Timing, TimeSpan Window)
     /// </summary>
     public TimeSpan FetchTimeout => Timing.ProbeInterval * FetchPeriods;
 
-    /// <summary>How long a broadcast spreads before others may push it out of the window.</summary>
+    /// <summary>The time that a broadcast needs to spread. Until then, this node holds back own broadcasts that would push it out of the window.</summary>
     public TimeSpan Settling(int members) => Timing.SpreadTime(members);
 }

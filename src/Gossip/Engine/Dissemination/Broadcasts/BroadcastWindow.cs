@@ -6,7 +6,7 @@ namespace Gossip.Engine;
 /// The broadcasts that this node has seen. It keeps their bytes for a while, so that other members can request them. It remembers their
 /// numbers for much longer, so that none is delivered twice.
 /// </summary>
-/// <remarks>Age, bytes and count are limited. The oldest broadcasts make room.</remarks>
+/// <remarks>Age, bytes and count are limited. At a limit, the oldest broadcasts are dropped.</remarks>
 internal sealed class BroadcastWindow(long length, int maxBytes, BroadcastCounters counters)
 {
     private readonly Dictionary<NodeInstance, BroadcastOrigin> _origins = [];

@@ -178,7 +178,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         }
     }
 
-    /// <summary>Passes a broadcast on, unless it would push out one that this node accepted from its own users.</summary>
+    /// <summary>Passes a broadcast on, unless the rumour queue is full. Making room could push out a broadcast of this node's own users.</summary>
     private void Spread(NodeInstance origin, ulong sequence, byte[] body)
     {
         if (FitsRumour(body.Length))
@@ -199,8 +199,8 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     }
 
     /// <summary>
-    /// Whether this node can send another broadcast without pushing its latest ones out of all windows before they have spread. Their
-    /// number counts too, because a window keeps only a limited number of each origin.
+    /// Whether this node can send another broadcast without pushing its latest ones out of all windows before they have spread. It checks their count
+    /// as well as their size, because a window keeps only a limited number of broadcasts per origin.
     /// </summary>
     private bool HasRoomToSpread(int bytes)
     {

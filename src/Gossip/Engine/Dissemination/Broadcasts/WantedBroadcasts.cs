@@ -80,7 +80,7 @@ internal sealed class WantedBroadcasts
         return wanted;
     }
 
-    /// <summary>Handles the loss of a member: what it was asked for is requested from another.</summary>
+    /// <summary>Handles a lost connection to a member. Broadcasts that were requested from that member are requested from another one.</summary>
     public void OnLost(in NodeEndpoint endpoint, long now)
     {
         foreach (var wanted in _wanted.Values)

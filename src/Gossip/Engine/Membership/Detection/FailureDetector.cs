@@ -129,8 +129,8 @@ internal sealed class FailureDetector
     }
 
     /// <summary>
-    /// Handles a stream that could not be opened or that broke. When the host itself <paramref name="refused"/> the connection, the process
-    /// has ended or stays out of reach. Helpers then get only the time that an answer on another path needs.
+    /// Handles a stream that could not be opened or that broke. When the target's machine <paramref name="refused"/> the connection, the target's
+    /// process has ended or cannot be reached on this path. The probe then waits only long enough for an answer to arrive through a helper.
     /// </summary>
     public void OnStreamFailed(in NodeEndpoint endpoint, bool refused)
     {

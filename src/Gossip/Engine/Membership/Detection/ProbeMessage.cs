@@ -4,8 +4,8 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// The common layout of the four messages of failure detection: a sequence number that pairs questions with answers and, in questions, the
-/// process that is asked. So no other node answers, and no later process of the same node.
+/// The common layout of the four messages of failure detection. A sequence number pairs requests with answers. A request also names the target's
+/// identity and generation, so that neither another node nor a later process of the same node acknowledges it.
 /// </summary>
 internal struct ProbeMessage
 {

@@ -9,7 +9,7 @@ namespace Gossip.Engine;
 /// </summary>
 /// <remarks>
 /// When the contact is lost, the client asks another member that it knows. When all have failed, it forgets them and joins again through
-/// its seeds. If the cluster was started again at other addresses, the new members cannot report the old ones as dead.
+/// its seeds. It must forget them itself, because a cluster that restarted at other addresses cannot report the old members as dead.
 /// </remarks>
 internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntropy)
 {

@@ -9,8 +9,8 @@ namespace Gossip.Engine;
 internal sealed class FormerMembers(EngineContext context, JoinProtocol join)
 {
     /// <summary>
-    /// The number of addresses that are kept, latest deaths first. That is enough to find one node of the other side, even where restarted
-    /// nodes get new addresses.
+    /// The maximum number of addresses that are kept; the oldest one is dropped first. The number is enough to find one node of the other side, even
+    /// where restarted nodes get new addresses.
     /// </summary>
     public const int Capacity = 64;
 

@@ -8,8 +8,8 @@ namespace Gossip.Engine;
 /// already be sent to every member.
 /// </summary>
 /// <remarks>
-/// A stream keeps its order, so an acknowledged ping behind the view exchange proves that the host's answers have arrived. Without a
-/// greeting, members learn of the node by gossip a moment later.
+/// The node sends a ping after each step of the view exchange. A stream keeps its order, so the acknowledgement proves that the host's answers to that
+/// step have arrived. Without a greeting, members learn of the node by gossip a moment later.
 /// </remarks>
 internal sealed class Introduction(EngineContext context)
 {
@@ -19,7 +19,9 @@ internal sealed class Introduction(EngineContext context)
     /// </summary>
     private const int MaxGreeted = 32;
 
-    /// <summary>The number of greetings to a member that does not acknowledge. A member that has just crashed must not delay a start for long.</summary>
+    /// <summary>
+    /// The maximum number of greetings to a member that does not acknowledge. A member that has just crashed must not delay a start for long.
+    /// </summary>
     private const int MaxAttempts = 2;
 
     /// <summary>The sequence numbers of these pings begin here. Those of probes count up from a small number, so the two never meet.</summary>
@@ -55,7 +57,7 @@ internal sealed class Introduction(EngineContext context)
         }
     }
 
-    /// <summary>Begins after a host accepted the node, behind the first packet of the view exchange.</summary>
+    /// <summary>Starts the introduction. Call it after a host accepted the node and the first packet of the view exchange was queued.</summary>
     public void Begin(NodeInstance host, in NodeEndpoint endpoint)
     {
         _greeted.Add(host); // JoinProtocol has already presented the node there

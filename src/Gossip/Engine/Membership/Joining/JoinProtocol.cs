@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// Lets a node join the cluster. The newcomer asks a host over a stream. The host checks versions and replies. The newcomer checks the
+/// Lets a node join the cluster. The newcomer asks an existing member, its host, over a stream. The host checks versions and replies. The newcomer checks the
 /// reply, presents itself, and compares views with the host.
 /// </summary>
 /// <remarks>
@@ -18,8 +18,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     private readonly Dictionary<long, Pending> _pending = [];
 
     /// <summary>
-    /// The accepted newcomers that have not presented themselves yet, with the end of their reservation in engine ticks. The last place
-    /// must not go to two nodes. There are never more reservations than free places.
+    /// The accepted newcomers that have not presented themselves yet, with the end of their reservation in engine ticks. The reservations keep two
+    /// nodes from getting the last free place in the member table. There are never more reservations than free places.
     /// </summary>
     private readonly Dictionary<NodeId, long> _admitted = [];
 

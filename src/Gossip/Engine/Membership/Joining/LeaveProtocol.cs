@@ -11,7 +11,7 @@ internal sealed class LeaveProtocol
     /// <summary>The number of members that must acknowledge, if the cluster has as many.</summary>
     private const int WitnessCount = 3;
 
-    /// <summary>The number of announcements to a member that does not acknowledge.</summary>
+    /// <summary>The maximum number of announcements to a member that does not acknowledge.</summary>
     private const int MaxAttempts = 3;
 
     /// <summary>The sequence numbers of the announcements begin here. Those of probes count up from a small number, so the two never meet.</summary>

@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 internal sealed class Reconnector(EngineContext context, FailureDetector detector, FormerMembers former)
 {
     /// <summary>
-    /// A member that has been dead for a time t is contacted again after t / 32: often at first, and later with a delay that stays small in
+    /// A member that has been dead for a time t is contacted again after t / 32 plus a random delay: often at first, and later with a delay that stays small in
     /// proportion.
     /// </summary>
     private const int DecayDivisor = 32;
@@ -25,7 +25,7 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
     public static long Interval(ProtocolTiming timing, long age) =>
         Math.Clamp(Decay(age), timing.ReconnectMin.Ticks, timing.ReconnectMax.Ticks);
 
-    /// <summary>Gets the interval for an age without its minimum and maximum, in ticks.</summary>
+    /// <summary>Gets the contact interval in ticks for a time since the death, not yet clamped to the minimum and maximum interval.</summary>
     public static long Decay(long age) => age / DecayDivisor;
 
     public void Start() => _next = context.Now.Ticks + context.Timing.ReconnectMin.Ticks;

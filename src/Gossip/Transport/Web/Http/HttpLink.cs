@@ -105,7 +105,7 @@ internal sealed class HttpLink : IByteLink
         }
     }
 
-    /// <summary>Counts the ended directions. After the second one, the last request tells the server that its own end has arrived.</summary>
+    /// <summary>Counts the ended directions. After the second one, the last request acknowledges the end of the server's direction.</summary>
     private Task OnEndedAsync() => Interlocked.Increment(ref _ended) == BothDirections ? TryTellAsync(HttpSegmentKind.Close) : Task.CompletedTask;
 
     /// <summary>Sends a sign of life while the reader is busy and does not poll. The server would otherwise end the session.</summary>
