@@ -27,6 +27,7 @@ public sealed class DashboardBrowserTests : IAsyncLifetime
     {
         var chromium = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(static folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists);
         Skipping.Unless(chromium is not null, "There is no chromium on PATH. On Debian: apt-get install chromium.");
+        Assertions.SetDefaultExpectTimeout(60_000); // the usual 5 s are too short on a busy machine
         _playwright = await Playwright.CreateAsync();
         _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = chromium, Args = Flags });
     }

@@ -42,6 +42,12 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
             await IsAsync(_nodes[^1], index < Nodes - 1 ? HealthStatus.Degraded : HealthStatus.Healthy);
         }
 
+        // A read without the last node needs the vote of the first one, so the first one has the table on its disk.
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_nodes.Select(static node => node.GetTableStatusAsync(Token)))).All(static status => status is { IsVoter: true, Acceptors.Length: Nodes }));
+        await _nodes[^1].RuntimeOrNull!.DisposeAsync();
+        _nodes.RemoveAt(Nodes - 1);
+        await _nodes[0].Table.ReadAllAsync(Token);
+
         // All start again, one after the other. The first one has a third of the votes.
         await KillAllAsync();
         await StartAsync(0);

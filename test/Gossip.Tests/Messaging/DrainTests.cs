@@ -78,9 +78,9 @@ public class DrainTests
             using var registration = cancellationToken.Register(cancelled.SetResult);
             await cancelled.Task;
         });
-        b.Hanging = 1;
         var sends = Enumerable.Range(0, 2).Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask()).ToArray();
         await cluster.RunUntil(() => ran == 1 && cluster.Network.IsEmpty);
+        b.Hanging = 1;
         cluster.Network.Cut = (from, _, _) => from == b;
         var own = b.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
         var asked = b.Messages.RequestAsync(a.Id, Type, MessagePayload.Empty, cancellationToken: Token);

@@ -11,6 +11,9 @@ internal sealed class TestCluster
 
     private const int FirstPort = 10_000;
 
+    /// <summary>How often the clock waits for a busy node before it takes a step. There is a limit, because a handler may block its thread on purpose.</summary>
+    private const int BusyWaits = 200;
+
     /// <summary>A far timer is approached in steps, because another thread may be about to set a nearer one, such as that of the next attempt.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
 
@@ -80,6 +83,18 @@ internal sealed class TestCluster
         await task;
     }
 
+    /// <summary>
+    /// Ends the faults of the network after a second. The order of threads decides which packets are lost, and a few losses in a row would use up the
+    /// fixed timeout of a posted message.
+    /// </summary>
+    public async Task RunWithBriefFaultsUntil(Func<bool> condition)
+    {
+        var start = Clock.GetTimestamp();
+        await RunUntil(() => condition() || Clock.GetElapsedTime(start) >= TimeSpan.FromSeconds(1));
+        Network.Faults = new Faults();
+        await RunUntil(condition);
+    }
+
     public async Task RunUntil(Func<bool> condition)
     {
         var idle = 0;
@@ -94,9 +109,10 @@ internal sealed class TestCluster
 
             // Handlers run on other threads: time stands still until they have ended, except those that are meant to hang.
             var busy = Nodes.Any(node => node.Messages.RunningHandlers > node.Hanging);
-            if (busy || idle++ < 3)
+            if (busy || idle++ < (Nodes.Any(static node => node.Messages.IsBusy) ? BusyWaits : 3))
             {
                 await Task.Delay(1, TestContext.Current.CancellationToken);
+                await Task.Yield(); // the end of a delay overtakes work that waits in the thread pool
                 continue;
             }
 

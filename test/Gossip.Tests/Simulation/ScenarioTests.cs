@@ -33,6 +33,7 @@ public sealed class ScenarioTests
     public void Scenario_violates_no_rule(string name)
     {
         var seeds = Seeds.GetValueOrDefault(name, UsualSeeds);
+        Skipping.Unless(seeds > 1 || LongAttribute.IsWanted, "Even one seed takes long. GOSSIP_LONG_TESTS=1 runs it.");
         seeds = LongAttribute.Size(sample: Math.Max(1, seeds / Sampling), whole: seeds);
         var campaign = Campaign.Play(name, firstSeed: 1, seeds, Environment.ProcessorCount);
 

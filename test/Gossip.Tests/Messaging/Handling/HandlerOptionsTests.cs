@@ -38,10 +38,10 @@ public class HandlerOptionsTests
             },
             new HandlerOptions { MaxConcurrency = limit });
         using var other = b.Messages.Handle(Type + 1, (_, _) => default);
-        b.Hanging = limit;
 
         var sends = Enumerable.Range(0, 10).Select(_ => Send(a, b, MessagePayload.Empty)).ToArray();
         await cluster.RunUntil(() => running == limit && b.Messages.Counters.Received == 10);
+        b.Hanging = limit;
         Assert.True((await cluster.Run(a.Messages.SendAsync(Target.All, Type + 1, MessagePayload.Empty, cancellationToken: Token).AsTask())).Succeeded);
         Assert.Equal(limit, b.Messages.RunningHandlers);
 

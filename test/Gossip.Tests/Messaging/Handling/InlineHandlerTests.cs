@@ -26,7 +26,7 @@ public sealed class InlineHandlerTests
             Assert.True(a.Messages.TryPost(b.Id, $"{i}"));
         }
 
-        await cluster.RunUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunWithBriefFaultsUntil(() => a.Messages.InFlight == 0);
 
         Assert.Equal(Enumerable.Range(0, messages).Select(static i => $"{i}"), handled);
     }

@@ -23,9 +23,9 @@ public class OverloadTests
             await release.Task;
         });
         using var requests = b.Messages.HandleRequest(Type, (_, _) => default);
-        b.Hanging = 2;
         var sends = Enumerable.Range(0, 5).Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask()).ToArray();
         await cluster.RunUntil(() => ran == 2 && cluster.Network.IsEmpty);
+        b.Hanging = 2;
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
         Assert.Equal(new TargetResult(b.Self, SendOutcome.Refused, Refusal.QueueFullThere), Assert.Single(refused.Targets));
         await cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)); // its handler has a slot of its own

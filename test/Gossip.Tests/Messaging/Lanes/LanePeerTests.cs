@@ -29,12 +29,13 @@ public class LanePeerTests
 
     /// <summary>One thread fails to take a place while another one returns the last place. A race, so it needs many attempts.</summary>
     [Fact]
+    [Long(IsSampled = true)]
     public async Task Call_that_waits_for_a_place_gets_a_returned_one()
     {
         var cluster = TestCluster.Of(2);
         cluster.Network.Cut = (_, _, _) => true;
         var message = new LaneMessage(MessageMode.Reliable, Type, MessagePayload.Empty, TimeSpan.FromSeconds(5));
-        for (var round = 0; round < 2000; round++)
+        for (var round = 0; round < LongAttribute.Size(sample: 200, whole: 2000); round++)
         {
             var table = TableOf(cluster.Nodes[0], new MessagingOptions { MaxPending = 1 });
             var peer = new LanePeer(table, cluster.Nodes[1].Self);

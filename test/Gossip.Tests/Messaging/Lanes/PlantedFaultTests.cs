@@ -49,7 +49,7 @@ public class PlantedFaultTests
         var slow = a.Messages.SendAsync(Target.Node(b.Id), Type + 1, MessagePayload.Empty, cancellationToken: Token).AsTask();
         await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
         Assert.True((await cluster.Run(SendAsync(a, b, "quick"))).Succeeded);
-        await cluster.RunUntil(() => cluster.Network.IsEmpty);
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && (a.Messages.InFlight > 0 || slow.IsCompleted)); // another thread completes the task of an answered send
 
         Assert.Equal(planted, slow.IsCompleted);
         b.Hanging = 0;

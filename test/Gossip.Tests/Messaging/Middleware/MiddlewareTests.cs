@@ -171,8 +171,13 @@ public class MiddlewareTests
     public async Task LimitTime_fails_a_message_whose_handler_takes_too_long()
     {
         var (cluster, a, b) = Two();
-        b.Messages.Handle(Type, async (_, token) => await Task.Delay(TimeSpan.FromDays(1), cluster.Clock, token));
-        b.Hanging = 1;
+        b.Messages.Handle(Type, async (_, token) =>
+        {
+            var waiting = Task.Delay(TimeSpan.FromDays(1), cluster.Clock, token);
+            token.Register(() => b.Hanging = 0);
+            b.Hanging = 1; // time passes only while the handler waits
+            await waiting;
+        });
         using var limit = b.Messages.LimitTime(TimeSpan.FromSeconds(1));
         var late = Assert.Single((await SendAsync(cluster, a, b)).Targets);
         Assert.Equal(SendOutcome.Failed, late.Outcome);

@@ -41,7 +41,7 @@ public class PostTests
             }
         }
 
-        await cluster.RunUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunWithBriefFaultsUntil(() => a.Messages.InFlight == 0);
 
         Assert.Equal(Enumerable.Range(0, messages).Select(static i => $"{i}"), handled);
     }

@@ -115,10 +115,10 @@ public class RequestTests
             cancellationToken.ThrowIfCancellationRequested();
             return default;
         });
-        b.Hanging = 1;
         using var source = new CancellationTokenSource();
         var request = a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: source.Token);
         await cluster.RunUntil(() => started.Task.IsCompleted);
+        b.Hanging = 1;
         Assert.False(cancelled.Task.IsCompleted);
         if (cancel)
         {
@@ -149,9 +149,9 @@ public class RequestTests
             await release.Task;
             return MessagePayload.FromText(cancellationToken.IsCancellationRequested ? "cancelled" : "done");
         });
-        b.Hanging = 1;
         var request = a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token);
         await cluster.RunUntil(() => started.Task.IsCompleted);
+        b.Hanging = 1;
         var packet = new byte[200];
         var header = new Gossip.Wire.PacketHeader(1, Gossip.Wire.PacketKind.Data, 0, b.ClusterHash, c.Self);
         var size = Gossip.Messaging.DataPacket.WriteCancel(packet, header, new Gossip.Messaging.DeliveryAddress(b.Self, 1));

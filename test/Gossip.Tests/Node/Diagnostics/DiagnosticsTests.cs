@@ -3,12 +3,14 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Gossip.Messaging;
 using Gossip.Testing;
+using Gossip.Tests.Performance;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Node.Diagnostics;
 
+[Collection(MeasuredAlone.Name)] // a listener changes how all nodes of the process send and handle
 public sealed class DiagnosticsTests
 {
     private const int TextType = 300;
@@ -28,6 +30,7 @@ public sealed class DiagnosticsTests
         Assert.Equal(2, values["gossip.members"]);
         Assert.Equal(1, values["gossip.messages.sent"]);
         Assert.True(values["gossip.frames.sent"] > 0);
+        await Awaiting.UntilAsync(() => Observe(second)["gossip.messages.received"] > 0); // the handler can answer before the reading thread counts
         Assert.Equal(1, Observe(second)["gossip.messages.received"]);
     }
 
@@ -210,6 +213,7 @@ public sealed class DiagnosticsTests
         using var root = new Activity("test").Start();
         await first.Messages.RequestAsync(second.Id, TextType, MessagePayload.FromText("question"), cancellationToken: Cancellation);
 
+        await UntilHandledAsync(spans, root, 1);
         var request = Assert.Single(spans, span => span.TraceId == root.TraceId && span.OperationName == "gossip.request");
         var handle = Assert.Single(spans, span => span.TraceId == root.TraceId && span.OperationName == "gossip.handle");
         Assert.Equal(request.SpanId, handle.ParentSpanId);
@@ -228,8 +232,10 @@ public sealed class DiagnosticsTests
 
         using var root = new Activity("test").Start();
         Assert.True((await first.Messages.SendAsync(Target.Node(second.Id), TextType, MessagePayload.Empty, cancellationToken: Cancellation)).Succeeded);
+        await UntilHandledAsync(spans, root, 1);
         Assert.True((await first.Topics.PublishAsync("t", TextType, MessagePayload.Empty, cancellationToken: Cancellation)).Succeeded);
 
+        await UntilHandledAsync(spans, root, 2);
         var sent = spans.Where(span => span.TraceId == root.TraceId && span.OperationName == "gossip.send").Select(static span => span.SpanId).ToList();
         Assert.Equal(2, sent.Count);
         Assert.Equal(sent, spans.Where(span => span.TraceId == root.TraceId && span.OperationName == "gossip.handle").Select(static span => span.ParentSpanId));
@@ -282,6 +288,7 @@ public sealed class DiagnosticsTests
         Assert.Equal((ActivityStatusCode.Error, "NoHandler", "send"), Describe("gossip.send"));
         if (handlerError is not null)
         {
+            await UntilHandledAsync(spans, root, 1);
             Assert.Equal((ActivityStatusCode.Error, handlerError, "handle"), Describe("gossip.handle"));
         }
 
@@ -319,6 +326,10 @@ public sealed class DiagnosticsTests
 
         Activity Find(string name) => Assert.Single(spans, span => span.TraceId == root.TraceId && span.OperationName == name);
     }
+
+    /// <summary>Waits for spans of handlers, which can end after their answers have arrived.</summary>
+    private static Task UntilHandledAsync(ConcurrentQueue<Activity> spans, Activity root, int count) =>
+        Awaiting.UntilAsync(() => spans.Count(span => span.TraceId == root.TraceId && span.OperationName == "gossip.handle") >= count);
 
     private static ActivityListener Listen(ConcurrentQueue<Activity> spans)
     {
