@@ -26,6 +26,14 @@ internal sealed class CoordinationNodes : IAsyncDisposable
     {
         var nodes = new CoordinationNodes(isDurable);
         await nodes.StartVotersAsync();
+
+        // The first user chooses the voters of the lock store among the nodes whose stores it knows.
+        foreach (var node in nodes.Cluster.Nodes)
+        {
+            await Awaiting.UntilAsync(async () =>
+                (await node.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter is { State: TableAcceptorState.Serving, IsDurable: not null }) == Voters);
+        }
+
         return nodes;
     }
 

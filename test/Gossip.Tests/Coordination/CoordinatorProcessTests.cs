@@ -46,6 +46,7 @@ public sealed class CoordinatorProcessTests : IDisposable
         var users = Task.WhenAll(cluster.Nodes.Select(node => UseAsync(node, end.Token)));
 
         await ProgressAsync();
+        await Awaiting.UntilAsync(async () => await cluster.Nodes.First().GetCoordinationStatusAsync(Token) is { Diagnosis: "", Acceptors.Length: Voters }); // it may begin with one voter
         var victim = await CoordinatorAsync();
         await ChildTest.SignalAsync(_voters[victim], signal);
         await ProgressAsync();

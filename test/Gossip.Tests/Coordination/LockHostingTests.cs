@@ -45,6 +45,7 @@ public sealed class LockHostingTests
         await using var nodes = await CoordinationNodes.StartAsync();
         var first = await CoordinationNodes.LockAsync(nodes[0]);
         var waiting = CoordinationNodes.LockAsync(nodes[1]);
+        await Awaiting.UntilAsync(async () => (await nodes[1].Coordination.ReadAsync(Token)).Locks.HasWaiting);
         await nodes[0].StopAsync(Token);
         Assert.True(first.Lost.IsCancellationRequested);
         await waiting.WaitAsync(TimeSpan.FromSeconds(2), Token);

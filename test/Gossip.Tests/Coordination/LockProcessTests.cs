@@ -36,7 +36,7 @@ public sealed class LockProcessTests : IDisposable
         var stopped = await SignalHolderAsync(nodes[0], "STOP");
         await NextHolderAsync(nodes[0], stopped.Token);
         await SignalAsync(stopped.User, "CONT");
-        var killed = await SignalHolderAsync(nodes[0], "KILL");
+        var killed = await SignalHolderAsync(nodes[0], "KILL", except: stopped.User);
         await NextHolderAsync(nodes[0], killed.Token);
         await Awaiting.UntilAsync(() => Records(stopped.User).Last().Token > killed.Token); // the stopped process takes part again
 
@@ -102,11 +102,11 @@ public sealed class LockProcessTests : IDisposable
     }
 
     /// <summary>Sends a signal to the process that holds the lock. If it released the lock meanwhile, another one gets the signal.</summary>
-    private async Task<(int User, long Token)> SignalHolderAsync(GossipNode node, string signal)
+    private async Task<(int User, long Token)> SignalHolderAsync(GossipNode node, string signal, int except = -1)
     {
         while (true)
         {
-            var user = Enumerable.Range(0, Users).Where(user => !_users[user].HasExited).MaxBy(user => Records(user).LastOrDefault().At);
+            var user = Enumerable.Range(0, Users).Where(user => user != except && !_users[user].HasExited).MaxBy(user => Records(user).LastOrDefault().At);
             await SignalAsync(user, "STOP");
             if (await node.Locks.FindAsync(Lock, Token) is { } holder && holder.Token == Records(user).LastOrDefault().Token)
             {

@@ -16,7 +16,7 @@ public sealed class OrleansClientTests
     {
         var ports = FreePorts.Find(3);
         var (silo, gateway, gossip) = (ports[0], ports[1], ports[2]);
-        using var client = Client(gossip);
+        using var client = Client(gossip, TimeSpan.FromSeconds(1));
         var starting = client.StartAsync(TestContext.Current.CancellationToken);
         using var host = Silo(silo, gateway, gossip);
         await host.StartAsync(TestContext.Current.CancellationToken);
@@ -39,7 +39,7 @@ public sealed class OrleansClientTests
         var ports = FreePorts.Find(3);
         using var host = Silo(ports[0], ports[1], ports[2]);
         await host.StartAsync(token);
-        using var client = Client(ports[2]);
+        using var client = Client(ports[2], new TableOptions().OperationTimeout);
         await client.StartAsync(token);
 
         await using (var held = await client.Services.GetRequiredService<GossipLocks>().AcquireAsync("job", cancellationToken: token))
@@ -125,7 +125,7 @@ public sealed class OrleansClientTests
         Assert.Equal(GossipNodeState.Stopped, node.State);
     }
 
-    private static IHost Client(int gossip)
+    private static IHost Client(int gossip, TimeSpan operationTimeout)
     {
         var builder = Host.CreateApplicationBuilder();
         builder.UseOrleansClient(client => client
@@ -134,7 +134,7 @@ public sealed class OrleansClientTests
             {
                 options.BindAddress = "127.0.0.1:0";
                 options.Profile = GossipProfile.Local;
-                options.Table!.OperationTimeout = TimeSpan.FromSeconds(1);
+                options.Table!.OperationTimeout = operationTimeout;
                 options.Seeds.Add("127.0.0.1:1");
                 options.Seeds.Add($"127.0.0.1:{gossip}");
                 options.Seeds.Add("127.0.0.1:2");

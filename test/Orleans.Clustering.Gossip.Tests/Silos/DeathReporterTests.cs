@@ -121,6 +121,7 @@ public sealed class DeathReporterTests
         var id = victim.Node.Id;
         await victim.Node.Runtime.DisposeAsync();
         var view = await reporter.Node.WaitForViewAsync(view => view.Find(id) is { State: MemberState.Dead }, Token);
+        await reporter.Table.ReadAll(); // the victim may have been a voter, and a report waits only a second for the table
         var clock = Stopwatch.StartNew();
         await end(reporter.Part<DeathReporter>().ReportAsync(orleans, view.Find(id)!, orleans.Silo)).WaitAsync(Token);
         return clock.Elapsed;

@@ -20,11 +20,13 @@ public sealed class MajorityWatchTests
         await using var silo = await StartAsync(cluster, ended, Limit);
         await using var other = await StartAsync(cluster, unset, null);
 
+        var sinceBeforeStop = Stopwatch.StartNew(); // the majority is lost at some moment of the stop
         await cluster.Handle(0).Node.StopAsync(new CancellationToken(canceled: true));
         var clock = Stopwatch.StartNew();
         await ended.First.WaitAsync(Token);
 
-        Assert.InRange(clock.Elapsed, Limit / 2, Limit * 3); // exactly the limit at most, on an idle machine
+        Assert.InRange(sinceBeforeStop.Elapsed, Limit / 2, TimeSpan.MaxValue);
+        Assert.InRange(clock.Elapsed, TimeSpan.Zero, Limit * 3); // exactly the limit at most, on an idle machine
         Assert.False(unset.First.IsCompleted);
     }
 

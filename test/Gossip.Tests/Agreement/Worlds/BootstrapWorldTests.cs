@@ -53,7 +53,7 @@ public sealed class BootstrapWorldTests
     private static ICollection<BootstrapWorld> PlayAll(FoundingAdvice? advice = null)
     {
         var worlds = new ConcurrentDictionary<ulong, BootstrapWorld>();
-        Parallel.For(0, Seeds, i => worlds[FirstSeed + (ulong)i] = BootstrapWorld.Play(FirstSeed + (ulong)i, advice: advice));
+        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i => worlds[FirstSeed + (ulong)i] = BootstrapWorld.Play(FirstSeed + (ulong)i, advice: advice));
 
         var violations = worlds.Where(world => world.Value.Violation is not null).OrderBy(world => world.Key).Select(world => $"seed {world.Key}: {world.Value.Violation}").ToList();
         Assert.True(violations.Count == 0, string.Join(Environment.NewLine, violations));

@@ -35,7 +35,7 @@ public sealed class ScaleWorldTests
     private static ConcurrentDictionary<ulong, ScaleWorld> Play(int nodes, bool isDurable, bool asksFirst)
     {
         var worlds = new ConcurrentDictionary<ulong, ScaleWorld>();
-        Parallel.For(0, Seeds, i => worlds[FirstSeed + (ulong)i] = ScaleWorld.Play(FirstSeed + (ulong)i, nodes, isDurable, asksFirst));
+        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i => worlds[FirstSeed + (ulong)i] = ScaleWorld.Play(FirstSeed + (ulong)i, nodes, isDurable, asksFirst));
         return worlds;
     }
 }

@@ -53,11 +53,12 @@ public sealed class TableHealthTests
         // An observer sees it as all others do.
         var observer = await cluster.AddAsync(options => options.Table = new TableOptions { Votes = false });
         await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)) is { Diagnosis: "", Acceptors.Length: Founders });
-        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(observer)).Status);
+        await Awaiting.UntilAsync(async () => (await CheckAsync(observer)).Status == HealthStatus.Healthy);
         Assert.False((await observer.GetTableStatusAsync(Token)).IsVoter);
 
         GossipNode[] keepers = [.. cluster.Nodes.Where(node => node != observer)];
         await cluster.KillAsync(keepers[^1]);
+        await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)).Acceptors.All(voter => voter.State == (voter.Node == keepers[^1].Id ? TableAcceptorState.Missing : TableAcceptorState.Serving)));
         await Awaiting.UntilAsync(async () => (await CheckAsync(observer)).Status == HealthStatus.Degraded);
         var status = await observer.GetTableStatusAsync(Token);
         Assert.True(status.HasQuorum, status.ToString());
@@ -78,7 +79,7 @@ public sealed class TableHealthTests
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var survivor = nodes[0];
         await Awaiting.UntilAsync(async () => (await survivor.GetCoordinationStatusAsync(Token)) is { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters });
-        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(survivor)).Status);
+        await Awaiting.UntilAsync(async () => (await CheckAsync(survivor)).Status == HealthStatus.Healthy);
         foreach (var node in nodes.Cluster.Nodes.Skip(1).ToArray())
         {
             await nodes.Cluster.KillAsync(node);
