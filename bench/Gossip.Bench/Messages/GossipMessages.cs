@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Threading.Channels;
 using Gossip.Bench.Clusters;
+using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Messages;
@@ -40,7 +41,7 @@ internal static class GossipMessageAgent
         node.Messages.HandleRequest(Handled, (_, _) => new(MessagePayload.FromText(count.ToString(CultureInfo.InvariantCulture))));
         node.Messages.HandleRequest(Echo, static (context, _) => new(context.Payload));
         Console.Out.WriteLine(node.View.Local.Address);
-        while (await Task.Run(Console.In.ReadLine) is not null)
+        while (await StandardInput.ReadLineAsync() is not null)
         {
             // Its standard input carries no commands. It only shows the end of the parent.
         }

@@ -6,7 +6,7 @@ namespace Gossip.Bench.Messages;
 /// <summary>Measures the rate and the cost of messages and requests between two processes.</summary>
 internal static class MessageSpeed
 {
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4); // on two busy cores, tiered compilation needs that long
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(2);
 
     /// <summary>

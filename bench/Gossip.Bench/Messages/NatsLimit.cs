@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
+using Gossip.Bench.Machine;
 
 namespace Gossip.Bench.Messages;
 
@@ -38,7 +39,7 @@ internal static class NatsLimitAgent
             await client.SubscribeAsync(NatsMessages.Echo, 3);
             await client.PingAsync(); // before the server has the subscriptions, it drops messages for them
             Console.Out.WriteLine("ready");
-            while (await Task.Run(Console.In.ReadLine) is not null)
+            while (await StandardInput.ReadLineAsync() is not null)
             {
                 // Its standard input carries no commands. It only shows the end of the parent.
             }

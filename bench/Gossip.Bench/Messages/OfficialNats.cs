@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
 using Gossip.Bench.Clusters;
+using Gossip.Bench.Machine;
 using NATS.Client.Core;
 
 namespace Gossip.Bench.Messages;
@@ -22,7 +23,7 @@ internal static class NatsAgent
         await connection.PingAsync(); // before the server has the subscriptions, it drops messages for them
         Task[] handlers = [CountAsync(), ReplyAsync(handled, _ => Encoding.ASCII.GetBytes(Volatile.Read(ref count).ToString(CultureInfo.InvariantCulture))), ReplyAsync(echo, static content => content)];
         Console.Out.WriteLine("ready");
-        while (await Task.Run(Console.In.ReadLine) is not null)
+        while (await StandardInput.ReadLineAsync() is not null)
         {
             // Its standard input carries no commands. It only shows the end of the parent.
         }

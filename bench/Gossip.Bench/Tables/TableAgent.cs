@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Bench.Machine;
 
 namespace Gossip.Bench.Tables;
 
@@ -37,7 +38,7 @@ internal static class TableAgent
             : arguments.Options(address: null, new TableOptions { Votes = false });
         await using var node = await GossipNode.StartAsync(options);
         Console.Out.WriteLine(Ready);
-        while (await Task.Run(Console.In.ReadLine) is { } line)
+        while (await StandardInput.ReadLineAsync() is { } line)
         {
             if (line == Status)
             {
