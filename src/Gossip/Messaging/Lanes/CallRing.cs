@@ -8,18 +8,21 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class CallRing
 {
+    /// <summary>The most messages that share a call. It limits the search for the call of a message.</summary>
+    public const int MaxLength = 63; // odd, so that such calls spread over all slots
+
     private const int InitialSize = 16;
 
     private readonly Dictionary<ulong, PendingCall> _old = [];
-    private PendingCall?[] _slots = new PendingCall?[InitialSize];
+    private Slot[] _slots = new Slot[InitialSize];
 
     public int Count { get; private set; }
 
-    public IEnumerable<PendingCall> All => _slots.OfType<PendingCall>().Concat(_old.Values);
+    public IEnumerable<PendingCall> All => _slots.Select(static slot => slot.Call).OfType<PendingCall>().Concat(_old.Values);
 
     public void Add(PendingCall call)
     {
-        while (_slots[Index(call.Number)] is { } other)
+        while (_slots[Index(call.Number)].Call is { } other)
         {
             if (Count < _slots.Length / 2)
             {
@@ -30,13 +33,43 @@ internal sealed class CallRing
             Grow();
         }
 
-        _slots[Index(call.Number)] = call;
+        _slots[Index(call.Number)].Call = call;
         Count++;
+    }
+
+    /// <summary>Finds the call that begins at a number.</summary>
+    public PendingCall? Find(ulong number) =>
+        _slots[Index(number)].Call is { } call && call.Number == number ? call : _old.Count > 0 && _old.TryGetValue(number, out var old) ? old : null;
+
+    /// <summary>Records an answer to consecutive messages, and moves the calls that it completes to <paramref name="ended"/>.</summary>
+    /// <returns>The number of these messages that were unanswered.</returns>
+    public int Answer(ulong first, int count, List<PendingCall> ended)
+    {
+        var answered = 0;
+        for (var offset = OffsetOfCall(first); offset < count;)
+        {
+            if (Find(first + (ulong)offset) is not { } call)
+            {
+                offset++;
+                continue;
+            }
+
+            var covered = Math.Clamp(Math.Min(offset + call.Length, count) - Math.Max(offset, 0), 0, call.Unanswered);
+            offset += call.Length;
+            answered += covered;
+            call.Unanswered -= covered;
+            if (call.Unanswered == 0 && TryRemove(call.Number, out _))
+            {
+                ended.Add(call);
+            }
+        }
+
+        return answered;
     }
 
     public bool TryRemove(ulong number, [NotNullWhen(true)] out PendingCall? call)
     {
-        ref var slot = ref _slots[Index(number)];
+        ref var slot = ref _slots[Index(number)].Call;
         if (slot?.Number == number)
         {
             call = slot;
@@ -62,16 +95,36 @@ internal sealed class CallRing
         return all;
     }
 
+    /// <summary>Gets the start of the nearest call that could contain a number, relative to that number: 0 or negative.</summary>
+    private int OffsetOfCall(ulong number)
+    {
+        for (var back = 0; back < MaxLength; back++)
+        {
+            if (Find(number - (ulong)back) is not null)
+            {
+                return -back;
+            }
+        }
+
+        return 0;
+    }
+
     private int Index(ulong number) => (int)(number & (ulong)(_slots.Length - 1));
 
     /// <summary>Doubles the array. Calls in different slots stay in different slots.</summary>
     private void Grow()
     {
         var former = _slots;
-        _slots = new PendingCall?[2 * former.Length];
-        foreach (var call in former.OfType<PendingCall>())
+        _slots = new Slot[2 * former.Length];
+        foreach (var call in former.Select(static slot => slot.Call).OfType<PendingCall>())
         {
-            _slots[Index(call.Number)] = call;
+            _slots[Index(call.Number)].Call = call;
         }
+    }
+
+    /// <summary>An array of structures needs no check of the type for each write, as an array of a base class does.</summary>
+    private struct Slot
+    {
+        public PendingCall? Call;
     }
 }

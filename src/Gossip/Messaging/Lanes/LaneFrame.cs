@@ -92,18 +92,17 @@ internal sealed class LaneFrame(int size)
         return _buffer.AsMemory(start, End - start);
     }
 
-    /// <summary>Marks a message or request as given up. It keeps its number, and the receiver skips it.</summary>
-    public void Skip(ulong call)
+    /// <summary>Marks consecutive messages or a request as given up. They keep their numbers, and the receiver skips them.</summary>
+    public void Skip(ulong call, int count = 1)
     {
         var position = HeaderRoom;
-        for (var index = FirstCall; position < End;)
+        for (var index = FirstCall; position < End && index < call + (ulong)count;)
         {
             var reader = new WireReader(_buffer.AsSpan(position, End - position));
             _ = reader.Next();
-            if (reader.Field is (int)MessageKind.Envelope or (int)MessageKind.Skipped && index++ == call)
+            if (reader.Field is (int)MessageKind.Envelope or (int)MessageKind.Skipped && index++ >= call)
             {
                 _buffer[position] = SkippedKey; // one byte, so that a thread that sends the frame reads the old key or the new one
-                return;
             }
 
             position += reader.Position;

@@ -297,7 +297,7 @@ internal sealed partial class LanePeer
                 }
             }
 
-            changes.Places++;
+            changes.Places += request.Unanswered;
             changes.Add(request, _table.Intake.ToAnswer(kind, fields, Instance));
             return;
         }
@@ -305,13 +305,7 @@ internal sealed partial class LanePeer
         var answer = _table.Intake.ToAnswer(kind, fields, Instance);
         lock (_gate)
         {
-            for (var number = first; number - first < (ulong)fields.Count; number++)
-            {
-                if (_calls.TryRemove(number, out var call))
-                {
-                    _answered.Add(call);
-                }
-            }
+            changes.Places += _calls.Answer(first, fields.Count, _answered);
         }
 
         foreach (var call in _answered)
@@ -319,7 +313,6 @@ internal sealed partial class LanePeer
             call.End(answer);
         }
 
-        changes.Places += _answered.Count;
         _answered.Clear();
     }
 }

@@ -92,7 +92,7 @@ internal sealed partial class LanePeer
         {
             _calls.TryRemove(call.Number, out _);
             var frame = _out.Find(call.Number);
-            frame?.Skip(call.Number);
+            frame?.Skip(call.Number, call.Length);
             End(call, frame is { IsUnseen: true } && (frame.Attempts > 0 || _failures > 0)
                 ? new Answer(SendOutcome.Unreachable, $"no connection within {call.Timeout}")
                 : new Answer(SendOutcome.TimedOut, $"no answer within {call.Timeout}"), ref changes);

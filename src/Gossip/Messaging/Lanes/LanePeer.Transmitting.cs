@@ -30,6 +30,7 @@ internal sealed partial class LanePeer
     private ITransportConnection? _heldOn;
     private NodeEndpoint _heldFor;
     private bool _isTransmitting;
+    private bool _isDeferred; // the transmission waits for a thread of the pool
     private bool _mustAcknowledge;
     private bool _mustAnswer;
     private bool _mustAsk;
@@ -43,6 +44,11 @@ internal sealed partial class LanePeer
 
     void IThreadPoolWorkItem.Execute()
     {
+        if (!TryTakeDeferred())
+        {
+            return;
+        }
+
         while (TransmitOnce())
         {
             // More was added meanwhile.
@@ -157,9 +163,13 @@ internal sealed partial class LanePeer
     {
         if (later || TransmitOnce())
         {
+            Volatile.Write(ref _isDeferred, true);
             _table.Host.Defer(this);
         }
     }
+
+    /// <summary>Takes over a transmission that waits for a thread. Only one thread succeeds.</summary>
+    private bool TryTakeDeferred() => Volatile.Read(ref _isDeferred) && Interlocked.Exchange(ref _isDeferred, false);
 
     /// <summary>Sends some frames. Returns true when there are more.</summary>
     private bool TransmitOnce()

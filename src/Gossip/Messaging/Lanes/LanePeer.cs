@@ -8,9 +8,6 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     /// <summary>The lowest limit for unfinished messages to one node. It applies until that node announces a higher one.</summary>
     public const int LeastRoom = 1024;
 
-    /// <summary>Posted messages are refused while the unsent and unacknowledged frames take at least this many bytes.</summary>
-    private const long MaxPosted = 64L << 20;
-
     /// <summary>
     /// The number of failed attempts after which a call can end early. They take some tenths of a second, longer than replacing a broken connection.
     /// </summary>
@@ -71,19 +68,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         {
             lock (_gate)
             {
-                return _calls.Count + _waiting.Count;
-            }
-        }
-    }
-
-    /// <summary>Whether a posted message would be sent without waiting.</summary>
-    public bool HasRoomToPost
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return MayPost;
+                return _calls.All.Sum(static call => call.Unanswered) + _waiting.Count;
             }
         }
     }
@@ -100,29 +85,6 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
 
         Finish(changes);
         return send.WaitAsync(cancellationToken);
-    }
-
-    /// <summary>Sends a message whose sender does not learn the outcome. Returns false when the message would have to wait.</summary>
-    public bool TryPost(in LaneMessage message, TimeSpan timeout)
-    {
-        Changes changes = default;
-        lock (_gate)
-        {
-            if (!MayPost || !_table.TryTakePlace())
-            {
-                return false;
-            }
-
-            var now = _table.Now;
-            var send = TakeUnused().For(timeout, endsEarly: false, isPosted: true);
-            (_usedAt, send.Deadline) = (now, now + timeout);
-            Start(send, message, now);
-            Hurry();
-            changes.Transmits = TryBeginTransmitting(now); // by another thread, so that the next messages share the frame
-        }
-
-        Finish(changes);
-        return true;
     }
 
     public ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(in LaneMessage message, LaneRequest request, CancellationToken cancellationToken)
@@ -262,8 +224,6 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
 
     private bool HasRoom => _sentMessages - _finishedMessages < (ulong)_room;
 
-    private bool MayPost => _closed is null && _waiting.Count == 0 && HasRoom && _out.Bytes < MaxPosted;
-
     private void Start(PendingCall call, in LaneMessage message, TimeSpan now)
     {
         call.Number = _out.Add(message, call.Mode, now, _table.Clock);
@@ -331,7 +291,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
             call.Waiting = null;
         }
 
-        changes.Places += hadPlace ? 1 : 0;
+        changes.Places += hadPlace ? call.Unanswered : 0;
         changes.Add(call, answer);
     }
 

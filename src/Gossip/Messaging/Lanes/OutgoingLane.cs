@@ -48,6 +48,9 @@ internal sealed class OutgoingLane(ulong id)
 
     public bool HasUnsent => _sent < _frames.Count;
 
+    /// <summary>Whether so much is unsent that more messages would not make a transmission cheaper.</summary>
+    public bool HasBacklog => Bytes - _underWay >= 4 * SharedFrameSize;
+
     /// <summary>Whether a frame can be sent now.</summary>
     public bool HasNext => HasUnsent && (_sent == 0 || _underWay < MaxUnderWay);
 
@@ -157,6 +160,9 @@ internal sealed class OutgoingLane(ulong id)
         Rewind();
         return true;
     }
+
+    /// <summary>Whether a message is in the same frame as the one that was just added.</summary>
+    public bool IsInLastFrame(ulong call) => call >= _frames[^1].FirstCall;
 
     /// <summary>Finds the frame of a message or request. Returns null when the other node has it.</summary>
     public LaneFrame? Find(ulong call) => _frames.Find(frame => call >= frame.FirstCall && call - frame.FirstCall < (ulong)frame.Calls);

@@ -10,6 +10,12 @@ internal abstract class PendingCall
     /// <summary>The number in the lane; 0 while the call waits for room.</summary>
     public ulong Number { get; set; }
 
+    /// <summary>The number of consecutive messages that the call stands for. Only posted messages share a call.</summary>
+    public int Length { get; set; } = 1;
+
+    /// <summary>How many of these messages have no answer yet. Each of them has a place among the unfinished ones.</summary>
+    public int Unanswered { get; set; } = 1;
+
     public TimeSpan Timeout { get; protected set; }
 
     /// <summary>The end of the timeout on the lane's clock.</summary>
@@ -57,7 +63,7 @@ internal sealed class LaneSend(LanePeer peer, bool isReusable) : PendingCall, IV
 
     public LaneSend For(TimeSpan timeout, bool endsEarly, bool isPosted = false)
     {
-        (Timeout, EndsEarly, _isPosted, Number) = (timeout, endsEarly, isPosted, 0);
+        (Timeout, EndsEarly, _isPosted, Number, Length, Unanswered) = (timeout, endsEarly, isPosted, 0, 1, 1);
         return this;
     }
 

@@ -108,7 +108,7 @@ internal sealed class BestEffortSender(
     {
         address = default;
         sent = null;
-        if (recipient.Refusal is { } obstacle)
+        if (!recipient.IsPresent && recipient.Refusal is { } obstacle)
         {
             return obstacle;
         }

@@ -53,7 +53,7 @@ internal sealed class MessageSender(
     {
         var view = host.View;
         var recipient = Target.Recipient.Of(view, to).OrClient(host.Clients);
-        if (to == view.Local.Id || recipient.Refusal is not null || lanes.Find(recipient) is not { } peer)
+        if (to == view.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
         {
             return null;
         }
@@ -102,7 +102,7 @@ internal sealed class MessageSender(
         }
 
         var recipient = Target.Recipient.Of(view, to).OrClient(host.Clients);
-        if (recipient.Refusal is { } obstacle)
+        if (!recipient.IsPresent && recipient.Refusal is { } obstacle)
         {
             return new((recipient.Instance, obstacle));
         }
@@ -170,7 +170,7 @@ internal sealed class MessageSender(
 
     private ValueTask<SendResult> SendReliablyAsync(in Target.Recipient recipient, in LaneMessage message, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (recipient.Member is not { IsPresent: true } && recipient.Refusal is { } obstacle)
+        if (!recipient.IsPresent && recipient.Refusal is { } obstacle)
         {
             return new ValueTask<SendResult>(new SendResult([new TargetResult(recipient.Instance, obstacle.Outcome, obstacle.Error)]));
         }

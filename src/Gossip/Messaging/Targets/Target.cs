@@ -149,6 +149,9 @@ public abstract class Target
             _ => null,
         };
 
+        /// <summary>Whether there is no <see cref="Refusal"/>. This check is cheaper than that large structure.</summary>
+        public bool IsPresent => Member?.IsPresent ?? IsClient;
+
         public static Recipient Of(ClusterView view, NodeId id) =>
             view.Find(id) is { } member ? new Recipient(member) : new Recipient(new NodeInstance(id, 0), null);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Sending;
@@ -44,6 +45,67 @@ public class PostTests
         await cluster.RunWithBriefFaultsUntil(() => a.Messages.InFlight == 0);
 
         Assert.Equal(Enumerable.Range(0, messages).Select(static i => $"{i}"), handled);
+    }
+
+    [Fact]
+    public async Task Messages_of_one_frame_free_their_places_one_by_one_in_any_order()
+    {
+        const int messages = 150;
+        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = messages });
+        var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
+        var ends = Enumerable.Range(0, messages).Select(static _ => new TaskCompletionSource()).ToArray();
+        using var handler = b.Messages.Handle(Type, (context, _) => new ValueTask(ends[context.Payload.Encoded.Span[0]].Task));
+        a.Gathers = true;
+        Assert.Equal(messages, PostUntilRefused(a, b));
+
+        var order = Enumerable.Range(0, messages).ToArray();
+        new Random(1).Shuffle(order);
+        var open = messages;
+        foreach (var some in order.Chunk(25))
+        {
+            Array.ForEach(some, index => ends[index].SetResult());
+            open -= some.Length;
+            await cluster.RunUntil(() => a.Messages.InFlight <= open).InTime();
+            Assert.Equal(open, a.Messages.InFlight);
+        }
+
+        Assert.Equal(messages, PostUntilRefused(a, b));
+    }
+
+    [Fact]
+    public async Task Messages_of_one_frame_that_timed_out_are_never_handled_and_free_their_places()
+    {
+        const int messages = 100;
+        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = messages + 1 });
+        var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
+        var handled = 0;
+        using var handler = b.Messages.HandleInline(Type, (_, _) => Interlocked.Increment(ref handled));
+        a.Gathers = true;
+        cluster.Network.Faults = new Faults { Drop = 1 };
+        var patient = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromHours(1) }, Token).AsTask(); // keeps the frames
+        Assert.Equal(messages, PostUntilRefused(a, b));
+
+        await cluster.RunUntil(() => a.Messages.InFlight == 1);
+        cluster.Network.Faults = new Faults();
+        await cluster.Run(patient);
+        await cluster.RunUntil(() => cluster.Network.IsEmpty);
+
+        Assert.Equal(1, handled);
+        Assert.Equal(messages + 1, PostUntilRefused(a, b));
+    }
+
+    [Fact]
+    public void Posting_thread_sends_a_backlog_itself_when_no_other_thread_does()
+    {
+        var cluster = TestCluster.Of(2);
+        var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
+        var payload = MessagePayload.FromBytes(new byte[100_000]);
+        a.Gathers = true;
+
+        Assert.True(a.Messages.TryPost(b.Id, Type, payload));
+        Assert.Equal(0, cluster.Network.Frames);
+        Assert.True(a.Messages.TryPost(b.Id, Type, payload));
+        Assert.Equal(2, cluster.Network.Frames);
     }
 
     [Fact]
@@ -110,4 +172,7 @@ public class PostTests
         Assert.Equal(1, handled);
         Assert.Throws<GossipStoppedException>(() => a.Messages.TryPost(b.Id, Type, MessagePayload.Empty));
     }
+
+    private static int PostUntilRefused(TestNode from, TestNode to) =>
+        Enumerable.Range(0, byte.MaxValue).TakeWhile(index => from.Messages.TryPost(to.Id, Type, MessagePayload.FromBytes(new[] { (byte)index }))).Count();
 }
