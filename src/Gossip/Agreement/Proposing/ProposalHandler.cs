@@ -6,7 +6,15 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     /// <summary>The largest total size of the waiting changes in bytes: about ten times the largest change. Further changes get a busy answer.</summary>
     private const long MaxBytes = 32 * 1024 * 1024;
 
+    /// <summary>
+    /// The most answers of one round that bring a client the same delta. A delta contains all changes of the round, so a burst of n changes would otherwise
+    /// be answered with n² of them. A few copies remain, because a client ignores the answers to changes that it no longer waits for.
+    /// </summary>
+    private const int MaxDeltaCopies = 4;
+
     private readonly Dictionary<long, Proposal> _open = [];
+    private readonly Dictionary<(NodeInstance Client, Position Known), int> _deltaCopies = [];
+    private Ballot _answeredRound;
     private long _bytes;
     private long _lastTicket;
 
@@ -49,8 +57,22 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
         }
 
         _bytes -= proposal.Change.Body.Length;
-        var delta = settled is { Verdict: Verdict.Decided, Value: { } value } ? proposer.DeltaSince(proposal.Known, value) : null;
+        var delta = settled is { Verdict: Verdict.Decided, Value: { } value } && (proposal.Change.Body.IsEmpty || TryCountDelta(proposal, settled.Ballot))
+            ? proposer.DeltaSince(proposal.Known, value)
+            : null;
         delta = delta?.Full is null || proposal.Change.Body.IsEmpty ? delta : null; // the whole value is sent only for a read
         return new ProposalAnswer(proposal.Change.Id, settled.Verdict, settled.Result, settled.Leader, delta, delta is null ? Ballot.None : settled.Ballot);
+    }
+
+    private bool TryCountDelta(Proposal proposal, Ballot round)
+    {
+        if (round != _answeredRound)
+        {
+            _answeredRound = round;
+            _deltaCopies.Clear();
+        }
+
+        var key = (proposal.Change.Id.Session, proposal.Known);
+        return (_deltaCopies[key] = _deltaCopies.GetValueOrDefault(key) + 1) <= MaxDeltaCopies;
     }
 }

@@ -94,7 +94,7 @@ internal sealed partial class Proposer
     }
 
     /// <summary>Ends a change of the voters.</summary>
-    /// <param name="succeeded">Null when another proposer decides on the voters now, which is no failure.</param>
+    /// <param name="succeeded">Null when another proposer decides on the voters now, which is not a failure.</param>
     private void EndReconfiguration(bool? succeeded)
     {
         if (IsReconfiguring && succeeded is { } result)

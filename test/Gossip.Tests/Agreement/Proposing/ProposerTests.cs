@@ -23,6 +23,26 @@ public sealed class ProposerTests
     }
 
     [Fact]
+    public void Burst_of_writes_gets_few_deltas_and_each_read_gets_one()
+    {
+        var proposer = _cluster.Proposer(10);
+        var chosen = Submit(proposer, 1, "a");
+        var handler = new ProposalHandler(proposer, AgreementCluster.Timing);
+        var ticket = 0;
+
+        Assert.InRange(Deltas(size: 1, chosen.Ballot), 1, 4);
+        Assert.Equal(100, Deltas(size: 0, chosen.Ballot));
+        Assert.InRange(Deltas(size: 1, chosen.Ballot with { Round = chosen.Ballot.Round + 1 }), 1, 4);
+
+        int Deltas(int size, Ballot round) => Enumerable.Range(0, 100).Count(_ =>
+        {
+            var change = new Change(new ChangeId(AgreementCluster.Life(9), (ulong)++ticket), 1, new byte[size]);
+            handler.Submit(_cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), Insist: false, chosen.Value!.Position));
+            return handler.Answer(chosen with { Ticket = ticket, Ballot = round }).Delta is not null;
+        });
+    }
+
+    [Fact]
     public void Unreachable_minority_delays_no_change_and_catches_up()
     {
         var proposer = _cluster.Proposer(10);
