@@ -241,7 +241,16 @@ internal sealed partial class AgreementEngine
         _dueSince = Math.Min(_dueSince, now);
         var rank = _voterSelection.IsLeaving ? 0 : configuration.Acceptors.TakeWhile(voter => voter != _setup.Acceptor)
             .Count(voter => voter.Node != silent && _peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
-        if (now - _dueSince >= rank * _setup.VoterTiming.Period.Ticks * 2)
+        if (now - _dueSince < rank * _setup.VoterTiming.Period.Ticks * 2)
+        {
+            return;
+        }
+
+        if (_peers.GetValueOrDefault(silent) is { IsPresent: true })
+        {
+            _client.Probe(now, InternalTicket, silent);
+        }
+        else
         {
             _client.Change(now, InternalTicket, default, now + _setup.VoterTiming.Period.Ticks);
         }

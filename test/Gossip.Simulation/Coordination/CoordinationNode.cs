@@ -288,7 +288,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     /// <summary>Sends a reply when its record is durable.</summary>
     private void Flush(GatedReply gated)
     {
-        _flushedAt = Math.Max(_flushedAt, world.Now + (gated.Record is null ? 0 : world.Random.NextTicks(FlushMax)));
+        _flushedAt = Math.Max(_flushedAt, world.Now + (gated.Record is null ? 0 : world.SlowFlush.Ticks + world.Random.NextTicks(FlushMax)));
         var life = Life;
         world.At(_flushedAt, () => Receive(_ =>
         {

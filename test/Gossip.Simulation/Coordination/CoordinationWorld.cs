@@ -41,6 +41,9 @@ internal sealed class CoordinationWorld
 
     public long Now { get; private set; }
 
+    /// <summary>The time that is added to each flush.</summary>
+    public TimeSpan SlowFlush { get; set; }
+
     public long Events { get; private set; }
 
     /// <summary>Whether no more messages are lost.</summary>

@@ -81,6 +81,27 @@ public sealed class TakeoverTests
         Assert.DoesNotContain(next.Engine.Configuration!.Acceptors, seat => seat.Node == holder.Id);
     }
 
+    /// <summary>Each new coordinator measures leases from their start. So voters that kept replacing a slow one would never end a lease.</summary>
+    [Theory]
+    [InlineData(100, 12)]
+    [InlineData(300, 12)]
+    [InlineData(600, 15)]
+    [InlineData(1000, 15)]
+    public void Crashed_holder_frees_its_lock_also_on_slow_disks(int flushMilliseconds, int seconds)
+    {
+        var world = Create(1);
+        var (holder, next) = (Outsider(world, 0), Outsider(world, 1));
+        Take(world, holder);
+        Request(next);
+        for (var step = 1; step <= 10; step++)
+        {
+            world.SlowFlush = TimeSpan.FromMilliseconds(flushMilliseconds * step / 10);
+            world.Run(TimeSpan.FromSeconds(20));
+        }
+
+        Assert.InRange(TimeUntilGranted(world, next, holder.Kill), TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(seconds));
+    }
+
     [Fact]
     public void Release_reaches_the_next_in_line_at_once()
     {

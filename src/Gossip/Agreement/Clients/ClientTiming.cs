@@ -10,6 +10,12 @@ internal sealed record ClientTiming
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMilliseconds(150);
 
+    /// <summary>
+    /// Replaces <see cref="Timeout"/> when a voter only checks that the coordinator runs. It is longer, because such checks are frequent, and each needless
+    /// takeover prolongs all leases.
+    /// </summary>
+    public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromMilliseconds(600);
+
     /// <summary>The limit of the timeout, which doubles after each attempt without an answer.</summary>
     public TimeSpan TimeoutMax { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -12,6 +12,12 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>The largest number of redirections without a pause. It prevents a loop between nodes that name each other, or that are all down.</summary>
     private const int MaxHops = 3;
 
+    /// <summary>The number of longest timeouts after which a probe is given up. So a takeover can finish also on slow disks.</summary>
+    private const int ProbeAttempts = 4;
+
+    /// <summary>The pause after an answer before the next probe, as a multiple of the usual time of a round. Probes must not keep slow disks busy.</summary>
+    private const int RoundsBetweenProbes = 16;
+
     /// <summary>
     /// The time that a silent coordinator gets for each waiting change, before another voter is asked to take over. A burst of hundreds can take a second
     /// where the processor is busy.
@@ -90,6 +96,19 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
     /// <summary>Requests a change.</summary>
     public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline) => Begin(now, ticket, body, deadline);
+
+    /// <summary>
+    /// Asks the coordinator for a round without a change, to find out whether it still runs. If it does not answer, another voter takes over. Does nothing
+    /// while an earlier request with this ticket waits, and shortly after an answer.
+    /// </summary>
+    public void Probe(long now, long ticket, NodeId coordinator)
+    {
+        if (now - _answeredAt >= RoundsBetweenProbes * _usualTime && _asked.Values.All(asked => asked.Ticket != ticket))
+        {
+            _leader = coordinator;
+            Begin(now, ticket, default, now + (ProbeAttempts * timing.TimeoutMax.Ticks), timing.ProbeTimeout);
+        }
+    }
 
     /// <summary>Reads a value that is at least as new as this call.</summary>
     public void Read(long now, long ticket, long deadline)
@@ -223,9 +242,9 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         _reads.AwaitConfirmation();
     }
 
-    private void Begin(long now, long ticket, ReadOnlyMemory<byte> body, long deadline)
+    private void Begin(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, TimeSpan leastWait = default)
     {
-        var asked = new PendingChange(new ChangeId(self, ++_sequence), body, ticket, deadline) { BeganAt = now, Wait = Timeout() };
+        var asked = new PendingChange(new ChangeId(self, ++_sequence), body, ticket, deadline) { BeganAt = now, Wait = TimeSpan.FromTicks(Math.Max(Timeout().Ticks, leastWait.Ticks)) };
         _asked.Add(asked.Id.Sequence, asked);
         Ask(now, asked, insist: false);
     }

@@ -36,10 +36,10 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Replaces <see cref="RoundTimeout"/> while a node waits for a lock. The shorter timeout costs one round a second. A new coordinator measures all
+    /// Replaces <see cref="RoundTimeout"/> while a node waits for a lock. The shorter timeout costs two rounds a second. A new coordinator measures all
     /// leases again, so each second without a coordinator delays the takeover of a lock. Gossip needs several seconds to notice a machine that has failed.
     /// </summary>
-    private static readonly TimeSpan ContendedRoundTimeout = TimeSpan.FromMilliseconds(750);
+    private static readonly TimeSpan ContendedRoundTimeout = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// The shortest time between two messages about changes to a watching node. Without it, a busy store would send one for each round.
