@@ -58,9 +58,13 @@ internal sealed partial class NodeRuntime
         Coordination?.OnUnreachable(peer);
     }
 
-    public void OnDialRefused(in NodeEndpoint peer, LinkRefusedException error)
+    public void OnUndeliverable(in NodeEndpoint peer, Exception? error)
     {
-        if (error.IsAboutToken)
+        if (error is TlsRefusedException refused)
+        {
+            Joiner.OnTlsRefused(peer, refused);
+        }
+        else if (error is LinkRefusedException { IsAboutToken: true })
         {
             Joiner.OnTokenRefused(peer);
             if (_refusals.TryTake())

@@ -8,7 +8,8 @@ internal sealed partial class NodeRuntime
 {
     public void OnTlsRefused(in NodeEndpoint dialled, TlsRefusedException reason)
     {
-        if (!dialled.IsNone)
+        // A refused certificate leaves the frame of a join unsent, and OnUndeliverable ends that join. If it ended here, that report could end the next one.
+        if (!dialled.IsNone && reason.Fault == TlsFault.Mismatch)
         {
             Joiner.OnTlsRefused(dialled, reason);
         }

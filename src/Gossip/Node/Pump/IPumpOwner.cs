@@ -48,8 +48,8 @@ internal interface IPumpOwner
         // Optional, as above.
     }
 
-    /// <summary>Handles a dial that a web server refused. Not called on the pump.</summary>
-    void OnDialRefused(in NodeEndpoint peer, LinkRefusedException error)
+    /// <summary>Handles the reason why a frame could not be sent. Called on the pump, just before the engine ends the joins through that peer.</summary>
+    void OnUndeliverable(in NodeEndpoint peer, Exception? error)
     {
         // Optional: it only explains the outcome of joins.
     }

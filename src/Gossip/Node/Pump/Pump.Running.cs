@@ -83,6 +83,7 @@ internal sealed partial class Pump
                 Links.Bind(item, _engine.Table);
                 break;
             case PumpItemKind.Undeliverable:
+                _owner.OnUndeliverable(item.Endpoint, item.Error); // first, because the engine does not know the reason
                 _engine.OnUndeliverable(now, item.Endpoint, refused: false);
                 break;
             case PumpItemKind.Refused:

@@ -218,13 +218,8 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
                 _owner.OnPeerUnreachable(to);
             }
 
-            if (error is LinkRefusedException refused)
-            {
-                _owner.OnDialRefused(to, refused); // first, because the engine does not know the reason
-            }
-
             var kind = error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? PumpItemKind.Refused : PumpItemKind.Undeliverable;
-            Post(new PumpItem(kind) { Endpoint = to });
+            Post(new PumpItem(kind) { Endpoint = to, Error = error });
         }
     }
 

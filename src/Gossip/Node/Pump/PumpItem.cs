@@ -34,6 +34,9 @@ internal readonly record struct PumpItem(PumpItemKind Kind)
 
     public PumpCall? Call { get; init; }
 
+    /// <summary>The reason why a frame was undeliverable.</summary>
+    public Exception? Error { get; init; }
+
     /// <summary>Creates an item with a copy of a packet in rented memory.</summary>
     public static PumpItem OfPacket(in NodeEndpoint endpoint, long connectionId, ReadOnlySpan<byte> packet)
     {

@@ -6,7 +6,7 @@ internal sealed partial class AgreementHost
     private TaskCompletionSource? _mayStop;
 
     /// <summary>
-    /// Waits until the table keeps its majority without this node, before the node leaves. For that, another node may have to replace it as a voter.
+    /// Before this node leaves, waits until the register would still have a majority without it. Another node may first have to replace it as a voter.
     /// </summary>
     public async Task LeaveAsync(CancellationToken cancellationToken)
     {

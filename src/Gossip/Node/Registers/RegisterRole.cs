@@ -13,7 +13,8 @@ internal sealed record RegisterRole(
     string Name, RegisterFacts Facts, MessageKind FirstMessage, Func<string, bool, GossipException> Unavailable, Func<string, GossipException> Superseded)
 {
     /// <summary>
-    /// The height of the lock store rises with each operation, but only a successor of a lost register needs it. So it is announced rarely.
+    /// The height (version number) of the lock store is announced only when it reaches another multiple of this number. The height rises with each
+    /// operation, but is needed only to create a successor when the lock store is lost.
     /// </summary>
     private const long CoordinationStep = 1 << 20;
 
