@@ -86,7 +86,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
         }
     }
 
-    /// <summary>Writes something that is no result, such as what to do next. It goes to standard error, and is left out in JSON mode.</summary>
+    /// <summary>Writes something that is not a result, such as what to do next. It goes to standard error, and is left out in JSON mode.</summary>
     public void Hint(string text)
     {
         if (!isJson)

@@ -5,7 +5,7 @@ namespace Gossip.Tool;
 /// <summary>Translates the configuration of an Orleans silo to that of a node, so that the tool also finds the cluster in the folder of a silo.</summary>
 internal static class SiloSettings
 {
-    /// <summary>The keys of <c>Orleans:Clustering</c> that are no options of a node.</summary>
+    /// <summary>The keys of <c>Orleans:Clustering</c> that are not options of a node.</summary>
     private static readonly string[] SiloOnly =
         ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths", "ReportDeathsAfter", "StopWithoutMajorityAfter"];
 

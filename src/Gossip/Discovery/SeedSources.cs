@@ -70,7 +70,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
         {
             throw;
         }
-        catch (TimeoutException) when (source.Pending is { IsCompleted: false })
+        catch (TimeoutException) when (source.Pending is { IsCompleted: false } or { IsCompletedSuccessfully: true })
         {
             problem = $"it did not answer within {Timeout}";
         }

@@ -22,7 +22,7 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
             var exclusion = candidates is null ? Task.CompletedTask : EndAsync(term, node.WaitForViewAsync(view => !MayLead(view), end.Token));
             try
             {
-                isDone = await LeadOnceAsync(name, work, term, end.Token).ConfigureAwait(false);
+                isDone = await LeadOnceAsync(name, work, term, end.Token).ConfigureAwait(false) && !cancellationToken.IsCancellationRequested;
             }
             catch (OperationCanceledException) when (end.IsCancellationRequested)
             {

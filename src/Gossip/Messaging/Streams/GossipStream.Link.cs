@@ -125,8 +125,8 @@ public sealed partial class GossipStream
             _hasFailed = true;
             _link.Counters.Aborted.Add();
             var error = new StreamAbortedException(Peer, ending);
+            StopOutput(error); // first, so that a reader that sees the failure cannot write any more
             _received.Writer.Complete(error); // no effect when this direction had already ended normally
-            StopOutput(error);
             _state.Abort(ending);
             _ = _aborted.CancelAsync().ContinueWith( // asynchronously, because the callbacks are user code; their exceptions are ignored
                 static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
