@@ -11,7 +11,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Looks at the dashboard with the Chromium of this machine. Pictures are in <c>artifacts/dashboard</c>; <c>docs/dashboard.png</c> is one of them.</summary>
-public sealed class DashboardBrowserTests : IAsyncLifetime
+public sealed class DashboardBrowserTests : IAsyncDisposable
 {
     private const string Markup = "<img src=x onerror=alert(1)>";
 
@@ -23,7 +23,7 @@ public sealed class DashboardBrowserTests : IAsyncLifetime
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync()
+    private async Task LaunchAsync()
     {
         var chromium = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(static folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists);
         Skipping.Unless(chromium is not null, "There is no chromium on PATH. On Debian: apt-get install chromium.");
@@ -45,6 +45,7 @@ public sealed class DashboardBrowserTests : IAsyncLifetime
     [Fact]
     public async Task Page_shows_members_deaths_locks_and_voters_live()
     {
+        await LaunchAsync();
         await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c", "d", "e", "f"], static options => options.Tags.Add(options.NodeId is "a" or "b" ? "web" : "worker"), cancellationToken: Cancel);
         await cluster["a"].UpdateAsync(static update => update.AddTag(Markup), Cancel);
         await using var held = await cluster.RunAsync(cluster["b"].Locks.AcquireAsync("nightly-import", cancellationToken: Cancel), Cancel);
@@ -68,6 +69,7 @@ public sealed class DashboardBrowserTests : IAsyncLifetime
     }
 
     [Theory]
+    [Long]
     [InlineData("light", 1280, 800, 12)]
     [InlineData("dark", 1280, 860, 12)]
     [InlineData("phone", 390, 844, 12)]
@@ -75,6 +77,7 @@ public sealed class DashboardBrowserTests : IAsyncLifetime
     [InlineData("many-phone", 390, 844, 200)]
     public async Task Page_fits_its_window(string name, int width, int height, int members)
     {
+        await LaunchAsync();
         await using var cluster = await GossipTestCluster.StartAsync("a");
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
         var page = await OpenAsync(application, name == "dark" ? ColorScheme.Dark : ColorScheme.Light, width, height, members);

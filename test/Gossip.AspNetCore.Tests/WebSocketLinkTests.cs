@@ -151,9 +151,11 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Broken_link_is_dialled_again()
     {
+        // With keys a node always dials a web address itself. Without them it would use the connection of a peer that dialled sooner.
+        var key = GossipKeys.Generate();
         var cluster = WebNode.NewCluster();
-        await using var first = await WebNode.StartAsync(cluster, null);
-        await using var second = await WebNode.StartAsync(cluster, first.Url);
+        await using var first = await WebNode.StartAsync(cluster, null, options => options.EncryptionKeys.Add(key));
+        await using var second = await WebNode.StartAsync(cluster, first.Url, options => options.EncryptionKeys.Add(key));
         await WebNode.FormedAsync(first.Node, second.Node);
         var sockets = first.Node.Runtime.Sockets;
         var dialled = sockets.Counters.ConnectionsDialled.Value;

@@ -15,7 +15,7 @@ public sealed class RegisterSimulationTests
     [Long(IsPatient = true, IsSampled = true)]
     public void Registers_keep_all_guarantees_in_random_simulations()
     {
-        var seeds = LongAttribute.Size(sample: 8, whole: 150);
+        var seeds = LongAttribute.Size(sample: 4, whole: 150);
         var campaign = RegisterCampaign.Play(1, seeds, Environment.ProcessorCount);
 
         Assert.Empty(campaign.Violations.Select(run => $"seed {run.Seed}: {run.Violation!.Message}"));

@@ -121,7 +121,12 @@ public sealed class DescriptorExhaustionTests
             }
 
             Assert.Equal(i, node.Counters.AcceptErrors.Value);
-            clock.Advance(TimeSpan.FromMilliseconds(100));
+            var before = clock.GetTimestamp();
+            await Awaiting.UntilAsync(() =>
+            {
+                clock.AdvanceToNext(TimeSpan.FromMilliseconds(100)); // stands still until the pause begins, which is after the error was counted
+                return clock.GetTimestamp() > before;
+            });
         }
 
         while (held.TryPop(out var handle))

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Hosting;
 using Gossip.Tests.Discovery.Dns;
 using Gossip.Tests.Transport;
@@ -15,7 +16,7 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-ready-").FullName;
     private readonly int _port = FreePorts.Find(1)[0];
-    private readonly List<string> _addresses = [];
+    private readonly ConcurrentQueue<string> _addresses = [];
     private readonly List<GossipNode> _nodes = [];
     private readonly FakeDns _dns;
 
@@ -56,7 +57,8 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
         // Where there is a table, others can be found: a name that leads nowhere is misspelled, and an address that does not answer is theirs.
         _addresses.Clear();
         await IsAsync(_nodes[0], HealthStatus.Unhealthy);
-        _addresses.AddRange([Address(0), Address(1)]);
+        _addresses.Enqueue(Address(1)); // first, so that the name never leads to this node alone
+        _addresses.Enqueue(Address(0));
         await IsAsync(_nodes[0], HealthStatus.Unhealthy);
     }
 
@@ -69,7 +71,7 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
         _nodes.Remove(last);
         await KillAllAsync();
         _nodes.Add(last);
-        _addresses.Add($"{last.View.Local.Address.Address}");
+        _addresses.Enqueue($"{last.View.Local.Address.Address}");
         await IsAsync(last, HealthStatus.Unhealthy);
     }
 
@@ -94,7 +96,7 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
         lock (_nodes)
         {
             _nodes.Add(node);
-            _addresses.Add(Address(index));
+            _addresses.Enqueue(Address(index));
         }
     }
 

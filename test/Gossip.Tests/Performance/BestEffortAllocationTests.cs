@@ -56,7 +56,7 @@ public sealed class BestEffortAllocationTests
             for (var i = 0; i < count; i++)
             {
                 host.Receive(packet, ++sequence, body);
-                Assert.True(SpinWait.SpinUntil(_isHandled ??= () => _handled == (int)sequence, Patience));
+                AwaitHandled((int)sequence);
             }
         }
     }
@@ -89,7 +89,7 @@ public sealed class BestEffortAllocationTests
             {
                 Send(sender.Messages, target, 1);
                 sent++;
-                Assert.True(SpinWait.SpinUntil(_isHandled ??= () => _handled == sent, Patience));
+                AwaitHandled(sent);
             }
         }
     }
@@ -97,7 +97,14 @@ public sealed class BestEffortAllocationTests
     /// <summary>The bytes that other threads may allocate meanwhile. This is far less than the smallest object for each message.</summary>
     private const long Noise = Messages * 8;
 
-    private Func<bool>? _isHandled;
+    /// <summary>Waits without allocating, and without sleeping a millisecond for each message.</summary>
+    private void AwaitHandled(int count)
+    {
+        for (var start = Environment.TickCount64; Volatile.Read(ref _handled) != count; Thread.Yield())
+        {
+            Assert.True(Environment.TickCount64 - start < Patience.TotalMilliseconds, "The message was not handled.");
+        }
+    }
 
     private static void Send(GossipMessaging messages, Target target, int count)
     {

@@ -18,6 +18,9 @@ public sealed class MessageAllocationTests
     /// <summary>How many bytes a frame may allocate at both ends together. Many messages share one, unless the machine is busy.</summary>
     private const long FrameCost = 512;
 
+    /// <summary>The array pool keeps some dozen buffers of a size. A busy machine could otherwise have hundreds of tiny frames under way.</summary>
+    private const int MaxFramesUnderWay = 8;
+
     private const int Rounds = 8;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -54,6 +57,7 @@ public sealed class MessageAllocationTests
 
         void PostAndAwait()
         {
+            var arrived = Frames();
             for (var i = 0; i < Messages; i++)
             {
                 var tick = new Tick(++sent, 1.5);
@@ -61,8 +65,19 @@ public sealed class MessageAllocationTests
                 {
                     // The lane is full.
                 }
+
+                if (Frames() - arrived >= MaxFramesUnderWay)
+                {
+                    AwaitHandled();
+                    arrived = Frames();
+                }
             }
 
+            AwaitHandled();
+        }
+
+        void AwaitHandled()
+        {
             for (var start = Environment.TickCount64; Volatile.Read(ref _handled) != sent; Wait(start))
             {
                 // The last ones are on their way.

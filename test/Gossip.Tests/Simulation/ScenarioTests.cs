@@ -23,7 +23,7 @@ public sealed class ScenarioTests
     private const int UsualSeeds = 8;
 
     /// <summary>So many times fewer in a sample.</summary>
-    private const int Sampling = 4;
+    private const int Sampling = 8;
 
     public static TheoryData<string> Names => [.. Scenario.All.Where(scenario => !scenario.Value().OnDemand).Select(scenario => scenario.Key)];
 

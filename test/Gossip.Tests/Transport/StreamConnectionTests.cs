@@ -24,11 +24,12 @@ public class StreamConnectionTests
             Assert.True(node.Transport.TrySendFrame(to, [i]));
         }
 
+        List<byte> missing = [0, 1]; // two connections report in any order
         for (byte i = 0; i < 2; i++)
         {
             var (peer, packet, error) = await node.Sink.Undeliverable.NextAsync();
             Assert.Equal(to, peer);
-            Assert.Equal([i], packet);
+            Assert.True(missing.Remove(Assert.Single(packet)));
             Assert.Equal(SocketError.ConnectionRefused, Assert.IsType<SocketException>(error).SocketErrorCode);
         }
 
@@ -144,6 +145,7 @@ public class StreamConnectionTests
 
         Assert.Equal((accepted, null), await other.Sink.Disconnects.NextAsync());
         Assert.Null((await one.Sink.Disconnects.NextAsync()).Error);
+        await Awaiting.UntilAsync(() => other.Counters.ConnectionsClosed.Value > 0); // counted after the sink was told
         Assert.False(other.Sink.Disconnects.Reader.TryRead(out _));
         Assert.False(other.Sink.Undeliverable.Reader.TryRead(out _));
         Assert.Equal(0, other.Counters.ConnectionsOpen);
@@ -180,7 +182,7 @@ public class StreamConnectionTests
     [Fact]
     public async Task Idle_connection_closes_and_the_next_send_redials()
     {
-        await using var one = Start(options => options with { IdleTimeout = Short });
+        await using var one = Start(options => options with { IdleTimeout = TimeSpan.FromSeconds(1) }); // it also limits a write
         await using var other = Start();
         one.Transport.TrySendFrame(other.Endpoint, [1]);
 
@@ -205,6 +207,7 @@ public class StreamConnectionTests
         one.Transport.BindConnection(extra, other.Endpoint);
 
         Assert.Equal((extra, null), await one.Sink.Disconnects.NextAsync());
+        await Awaiting.UntilAsync(() => one.Counters.ConnectionsClosed.Value > 0); // counted after the sink was told
         Assert.Equal(1, one.Counters.ConnectionsOpen);
     }
 

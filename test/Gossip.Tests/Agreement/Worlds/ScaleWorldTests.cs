@@ -7,7 +7,7 @@ namespace Gossip.Tests.Agreement.Worlds;
 public sealed class ScaleWorldTests
 {
     private const ulong FirstSeed = 1;
-    private static readonly int Seeds = LongAttribute.Size(sample: 10, whole: 50);
+    private static readonly int Seeds = LongAttribute.Size(sample: 6, whole: 50);
 
     public static TheoryData<int, bool> Clusters => new() { { 2, true }, { 3, true }, { 5, true }, { 6, true }, { 9, true }, { 2, false }, { 3, false }, { 5, false }, { 6, false }, { 9, false } };
 

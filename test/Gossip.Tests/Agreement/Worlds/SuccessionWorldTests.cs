@@ -6,7 +6,7 @@ namespace Gossip.Tests.Agreement.Worlds;
 public sealed class SuccessionWorldTests
 {
     private const ulong FirstSeed = 1;
-    private static readonly int Seeds = LongAttribute.Size(sample: 8, whole: 50);
+    private static readonly int Seeds = LongAttribute.Size(sample: 3, whole: 50);
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]

@@ -59,8 +59,8 @@ public class GatheringTests
         slow.Hanging = 1;
         slow.Messages.HandleRequest(Type, async (_, token) =>
         {
-            using var registration = token.Register(givenUp.SetResult);
-            await Task.Delay(Timeout.Infinite, token);
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            givenUp.SetResult();
             return default;
         });
         Assert.Equal("first", await cluster.Run(FirstAsync()));

@@ -185,6 +185,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
         }
 
         Assert.True(opened < 200, "nothing was given up");
+        await Awaiting.UntilAsync(() => b.Streams.Counters.Accepted.Value + b.Streams.Counters.Refused.Value >= 200); // no opening is on its way any more
         await NothingLeftAsync(cluster);
         Assert.Equal(accepted, ended);
     }
