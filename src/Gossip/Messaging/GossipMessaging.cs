@@ -116,7 +116,7 @@ public sealed partial class GossipMessaging
     /// <param name="message">The object.</param>
     /// <param name="options">The delivery, timeout and other options. Default: reliable, within 5 seconds.</param>
     /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
-    /// <returns>The outcome at each target. No outcome throws, so check <see cref="SendResult.Succeeded"/>.</returns>
+    /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
     /// <exception cref="MessageTypeException">The type is not registered.</exception>
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     /// <exception cref="MessageTooLargeException">
@@ -136,7 +136,7 @@ public sealed partial class GossipMessaging
     /// <param name="payload">The content.</param>
     /// <param name="options">The delivery, timeout and other options. Default: reliable, within 5 seconds.</param>
     /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
-    /// <returns>The outcome at each target. No outcome throws, so check <see cref="SendResult.Succeeded"/>.</returns>
+    /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
     /// <exception cref="MessageTypeException">The number is out of range.</exception>
     /// <exception cref="MessageTooLargeException">
     /// The payload exceeds its limit (see <see cref="MaxMessageSize"/> and <see cref="MessagingOptions.MaxMessageBytes"/>), or the headers are too

@@ -51,7 +51,7 @@ public sealed partial class GossipKeys
 
     /// <summary>
     /// Makes all members and this node seal with a key: the second step of a key rotation. A member without the key would be cut off, so the call
-    /// fails while there is one.
+    /// fails if any member lacks it.
     /// </summary>
     /// <param name="keyOrId">The key or its id. This node must have the key.</param>
     /// <param name="force">
@@ -88,7 +88,7 @@ public sealed partial class GossipKeys
 
     /// <summary>
     /// Removes a key from all members and this node: the last step of a key rotation. Call it when all packets that were sealed with the key have
-    /// arrived: some seconds after <see cref="UseEverywhereAsync"/>, or the longest timeout of your requests.
+    /// arrived: after <see cref="UseEverywhereAsync"/>, wait a few seconds, or for your longest request timeout if that is longer.
     /// </summary>
     /// <param name="keyOrId">The key or its id. This node or another member must have the key.</param>
     /// <param name="force">
@@ -96,7 +96,7 @@ public sealed partial class GossipKeys
     /// another key. Default: false.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait. Members that were already asked may still remove the key.</param>
-    /// <returns>The outcome on each member. A second call removes the key where it is left.</returns>
+    /// <returns>The outcome on each member. A second call removes the key from members that still have it.</returns>
     /// <exception cref="GossipKeyChangeException">Members seal with the key, or do not answer. Nothing was changed.</exception>
     /// <exception cref="GossipKeyException">
     /// This node seals with the key, no member has it, this node was started without keys, or <paramref name="keyOrId"/> is malformed.

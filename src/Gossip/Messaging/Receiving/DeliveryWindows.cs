@@ -35,7 +35,10 @@ internal sealed class DeliveryWindows(int capacity = DeliveryWindows.DefaultCapa
         }
     }
 
-    /// <summary>Checks the number of an arriving message. Also gets the order of the sender's reliable messages, or null on other lanes.</summary>
+    /// <summary>
+    /// Checks the sequence number of an arriving message. <paramref name="order"/> is the sender's <see cref="ArrivalOrder"/> on the reliable lane, and
+    /// null on other lanes.
+    /// </summary>
     public Admission Admit(NodeInstance sender, DeliveryLane lane, ulong sequence, out SendOutcome outcome, out string? error, out ArrivalOrder? order)
     {
         lock (_gate)

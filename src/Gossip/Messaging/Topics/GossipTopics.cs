@@ -84,7 +84,7 @@ public sealed class GossipTopics
     /// node stops. If the handler throws, the publisher gets <see cref="SendOutcome.Failed"/>.
     /// </param>
     /// <param name="options">The queue group and the timeout. Default: no group, 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels the subscription.</param>
+    /// <param name="cancellationToken">Cancels this call and withdraws the subscription. It has no effect after the call has completed.</param>
     /// <returns>
     /// A registration that ends the subscription when it is disposed. The handler then gets no further publications. Disposal completes when the
     /// members know, or after the timeout.
@@ -131,7 +131,7 @@ public sealed class GossipTopics
     /// <inheritdoc cref="SubscribeAsync(string, Func{MessageContext, CancellationToken, ValueTask}, SubscribeOptions?, CancellationToken)" path="/exception"/>
     /// <param name="pattern">The pattern. See <see cref="TopicPattern"/>.</param>
     /// <param name="options">The queue group, the timeout, and the capacity of the inbox. Default: no group, 5 seconds, 256 publications.</param>
-    /// <param name="cancellationToken">Cancels the subscription.</param>
+    /// <param name="cancellationToken">Cancels this call and withdraws the subscription. It has no effect after the call has completed.</param>
     /// <returns>The inbox, when every other living member knows the subscription.</returns>
     public async Task<TopicInbox> OpenInboxAsync(string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -175,7 +175,7 @@ public sealed class GossipTopics
     /// <param name="options">The delivery, timeout and other options. Default: reliable, within 5 seconds.</param>
     /// <param name="cancellationToken">Stops retrying. Subscribers that already have the publication may still handle it.</param>
     /// <returns>
-    /// The outcome at each subscriber. Without subscribers it is empty, which counts as success. No outcome throws, so check
+    /// The outcome at each subscriber. Without subscribers it is empty, which counts as success. A failed delivery does not throw, so check
     /// <see cref="PublishResult.Succeeded"/>.
     /// </returns>
     /// <exception cref="TopicException">The text is not a valid topic. The message names the mistake and its position.</exception>
