@@ -61,7 +61,7 @@ internal sealed class TableCampaign(TableCommandLine command, TextWriter log)
         _hasPeer = version is not null;
         if (version is not null)
         {
-            Note($"The peer is {version} with its defaults, called through its JSON gateway. Its swaps need no read, because each answer contains the next expected revision. This library reads before each swap.");
+            Note($"The peer is {version} with its defaults, called through its JSON gateway. In both systems a swap needs no read, because each answer contains the next expected version.");
         }
         else if (command.Peer)
         {
