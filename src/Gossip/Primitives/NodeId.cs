@@ -33,7 +33,10 @@ public readonly struct NodeId : IEquatable<NodeId>, IComparable<NodeId>, ISpanPa
     /// <summary>Gets the first eight hexadecimal digits, which are enough to distinguish nodes in a log.</summary>
     public string Prefix => ToString(null, CultureInfo.InvariantCulture)[..PrefixDigits];
 
-    /// <summary>Derives the identity of a node from its name or address. A node without a UUID and without a data directory does the same.</summary>
+    /// <summary>
+    /// Derives the identity of a node from its name or address. A member computes its own identity this way if it has no data directory and its
+    /// <see cref="GossipOptions.NodeId"/> is not a UUID.
+    /// </summary>
     /// <param name="clusterName">The name of the cluster.</param>
     /// <param name="address">
     /// The node's <see cref="GossipOptions.NodeId"/> if that is a name, else its advertised address, for example <c>10.0.0.4:11511</c>.

@@ -34,7 +34,8 @@ internal sealed class DeathVotes(SiloNode silo, GossipMembershipTable table, IOp
             }
             else
             {
-                entry.SuspectTimes = [.. votes, Tuple.Create(silo.Silo!, now)]; // never as many as needed, because a silo that finds so many votes in the row of a living silo stops itself
+                // The deciding vote is left to TryKill above: a silo stops itself if it finds a row that has enough votes but is not marked Dead.
+                entry.SuspectTimes = [.. votes, Tuple.Create(silo.Silo!, now)];
                 isDone = await table.UpdateRowAsync(entry, etag, read.Version.Next(), cancellationToken).ConfigureAwait(false);
             }
         }

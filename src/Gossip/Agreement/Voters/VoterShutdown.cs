@@ -1,9 +1,9 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Decides whether a stopping node can stay a voter, because a majority of the acceptors stays. It asks the acceptors, because gossip may be late:
-/// when several nodes stop together, the last one learns that the others are leaving, or gets no answer. It asks twice, because the next epoch may
-/// rely on this node and may just be opening. Pure.
+/// Decides whether a node can stop without being replaced as a voter. It can if a majority of the acceptors keeps running. The node asks them directly,
+/// because gossip may be late: when several nodes stop together, the last one learns that the others are leaving, or gets no answer. It asks twice,
+/// because a new epoch that needs this node's vote may be about to open. Pure.
 /// </summary>
 internal sealed class VoterShutdown(VoterTiming timing)
 {

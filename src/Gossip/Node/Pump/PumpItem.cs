@@ -56,7 +56,7 @@ internal readonly record struct PumpItem(PumpItemKind Kind)
 }
 
 /// <summary>
-/// A command for the engine with a waiting caller. It completes only after its outbox was carried out, so the caller finds its effects in the view.
+/// An engine command that a caller awaits. It completes only after the pump has carried out the engine's outbox, so the view already shows the change.
 /// </summary>
 internal abstract class PumpCall
 {
