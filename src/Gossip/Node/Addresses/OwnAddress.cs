@@ -28,7 +28,7 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     {
         var bind = await BoundAsync(options, resolver, cancellationToken).ConfigureAwait(false);
         var advertised = options.AdvertiseAddress is { } text
-            ? await AdvertisedAsync(GossipAddress.ParseAdvertised(text), bind, resolver, machine, cancellationToken).ConfigureAwait(false)
+            ? await AdvertisedAsync(GossipAddress.ParseAdvertised(text), bind, options.Seeds, resolver, machine, cancellationToken).ConfigureAwait(false)
             : FromOutside(bind, machine) ?? throw new GossipAddressException(
                 $"BindAddress '{options.BindAddress}' listens on all addresses, but this machine has only loopback addresses. Set AdvertiseAddress to the address at which other nodes reach this one.");
         if (advertised.IsUnspecified)
@@ -91,10 +91,30 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     }
 
     private static async Task<NodeEndpoint> AdvertisedAsync(
-        GossipAddress address, NodeEndpoint bind, SeedResolver resolver, Func<IEnumerable<IPAddress>> machine, CancellationToken cancellationToken)
+        GossipAddress address, NodeEndpoint bind, IEnumerable<string> seeds, SeedResolver resolver, Func<IEnumerable<IPAddress>> machine, CancellationToken cancellationToken)
     {
         var advertised = Best(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), bind.IsUnspecified || bind.IsIpv4);
-        return StandsForLoopback(address, advertised) && FromOutside(bind, machine) is { } own ? own with { Port = advertised.Port } : advertised;
+        if (!StandsForLoopback(address, advertised))
+        {
+            return advertised;
+        }
+
+        if (FromOutside(bind, machine) is { } own)
+        {
+            return own with { Port = advertised.Port };
+        }
+
+        foreach (var seed in seeds)
+        {
+            if (await IsElsewhereAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
+            {
+                throw new GossipAddressException(
+                    $"AdvertiseAddress '{address.Host}' is {advertised.ToIPAddress()}, and this machine has only loopback addresses, so the seed '{seed}' could not reach this node. "
+                    + "Start the node after the network is up, or set AdvertiseAddress to an IP address.");
+            }
+        }
+
+        return advertised;
     }
 
     /// <summary>Chooses one of a name's addresses. It prefers those that are not loopback, and among them the given address family.</summary>

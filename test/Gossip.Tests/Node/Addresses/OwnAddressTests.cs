@@ -67,6 +67,10 @@ public sealed class OwnAddressTests
 
         options.AdvertiseAddress = "node-1";
         Assert.Equal("127.0.1.1:7000", (await OwnAddress.OfAsync(options, Names, () => [], TestContext.Current.CancellationToken)).At(BoundPort).ToString());
+
+        options.Seeds.Add("node-2"); // as on a machine whose network is not up yet
+        error = await Assert.ThrowsAsync<GossipAddressException>(() => OwnAddress.OfAsync(options, Names, () => [], TestContext.Current.CancellationToken));
+        Assert.Contains("AdvertiseAddress 'node-1' is 127.0.1.1", error.Message, StringComparison.Ordinal);
     }
 
     private static Task<OwnAddress> OfAsync(GossipOptions options) =>
