@@ -21,7 +21,7 @@ internal sealed partial class AgreementEngine
                 + $"{(_loss.IsSettled ? WaitsFor : _loss.WaitsFor)}.";
         }
 
-        // This node's failed store does not count towards the advice to restart voters, because its description already contains a remedy.
+        // Ignore this node's failed store when deciding whether to advise a restart of voters. The description of that failure has its own remedy.
         var adviseOnOwn = IsVoter && IsRetired ? 1 : 0;
         List<string> missing = [];
         foreach (var voter in configuration.Acceptors)

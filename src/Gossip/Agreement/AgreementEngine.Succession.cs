@@ -184,7 +184,7 @@ internal sealed partial class AgreementEngine
     /// Decides whether to switch to another register. A node stays with its register while that register has a majority. Otherwise it switches to a
     /// successor, or to an unrelated register if <see cref="WouldAdopt"/> allows it. Two successors of one register never merge.
     /// </summary>
-    /// <returns>True if the node should switch to the other register.</returns>
+    /// <returns>True if the node should switch. In that case, this method has logged the switch, and ended any survey or bootstrap of a successor.</returns>
     private bool MayFollow(Lineage lineage, Configuration configuration, AgreementPeer? source)
     {
         var succeeds = lineage.Succeeds(Lineage);

@@ -184,8 +184,8 @@ internal sealed class Bootstrap
     }
 
     /// <summary>
-    /// Waits for members that remember a register. Bootstrap nodes without data directories may all have restarted, and forgotten that they created
-    /// one.
+    /// Gets the reason to wait for members that remember a register, or null. Bootstrap nodes without data directories may all have restarted, and forgotten
+    /// that they created one.
     /// </summary>
     private string? WaitForVolatileMembers(long now) =>
         _setup.IsDurable || !_parent.IsNone || _setup.Bootstrap.Kind is not (BootstrapKind.Listed or BootstrapKind.Expected) || now - _startedAt >= _timing.Listening.Ticks
@@ -193,8 +193,8 @@ internal sealed class Bootstrap
             : string.Create(CultureInfo.InvariantCulture, $"this node has no data directory, so it first waits {_timing.Listening.TotalSeconds:0.#} s in case other members know a table from before its restart");
 
     /// <summary>
-    /// Waits for the seeds before this node creates the register alone. A node without a data directory cannot tell its first start from a restart, but its
-    /// seeds may know an existing register.
+    /// Gets the reason to wait for the seeds before this node creates the register alone, or null. A node without a data directory cannot tell its first start
+    /// from a restart, but its seeds may know an existing register.
     /// </summary>
     private string? WaitForSeeds(long now, IReadOnlyCollection<AgreementPeer> peers)
     {
@@ -211,8 +211,8 @@ internal sealed class Bootstrap
     }
 
     /// <summary>
-    /// Finds a bootstrap node with a different list. The majorities of two lists need not overlap, so each could create a register, and only an operator
-    /// knows which list is right.
+    /// Describes a bootstrap node that has a different list, or returns null. The majorities of two lists need not overlap, so each could create a register.
+    /// Only an operator knows which list is right.
     /// </summary>
     /// <remarks>
     /// To create a successor, the same list is used under a new identity. A node that still reports the original identity therefore has the same list, and is

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Assigns nodes to the entries of a bootstrap list, the list of nodes that vote to create a register. An entry with an address belongs to the node at that
-/// address. If only the number of nodes is configured, each node gets an entry when it is first seen. Its entry never changes during a proposal, so that the
+/// Assigns nodes to the slots of a bootstrap list, the list of nodes that vote to create a register. A slot with an address belongs to the node at that
+/// address. If only the number of nodes is configured, each node gets a slot when it is first seen. Its slot never changes during a proposal, so that the
 /// proposer never counts one store twice. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class BootstrapAssignment
@@ -34,11 +34,11 @@ internal sealed class BootstrapAssignment
 
     public int OwnIndex { get; }
 
-    /// <summary>The stores of the present nodes, by the index of their entry.</summary>
+    /// <summary>The stores of the present nodes, by slot.</summary>
     public IReadOnlyDictionary<int, AcceptorId> Present => _present;
 
     /// <summary>
-    /// A bootstrap node to name in the message if there are more bootstrap nodes than entries, otherwise null. When a successor is being created, absent
+    /// A bootstrap node to name in the message if there are more bootstrap nodes than slots, otherwise null. When a successor is being created, absent
     /// nodes count too.
     /// </summary>
     public AgreementPeer? Surplus { get; private set; }
@@ -59,7 +59,7 @@ internal sealed class BootstrapAssignment
 
     /// <summary>Updates the assignment from the present members.</summary>
     /// <param name="peers">The other members.</param>
-    /// <param name="isProposing">Whether this node is counting votes by entry, in which case no existing assignment may change.</param>
+    /// <param name="isProposing">Whether this node is counting votes by slot, in which case no existing assignment may change.</param>
     public void Update(IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
     {
         _present.Clear();
@@ -86,11 +86,11 @@ internal sealed class BootstrapAssignment
             var acceptor = new AcceptorId(peer.Id, peer.Notice!.Store);
             if (_isByNumber && _entries.TryGetValue(acceptor, out var entry))
             {
-                _present.TryAdd(entry, acceptor); // if two present stores share an entry, the second one waits
+                _present.TryAdd(entry, acceptor); // if two present stores share a slot, the second one waits
             }
             else if (!_isByNumber && _list.IndexOf(peer.Address) is >= 0 and var index)
             {
-                _present.TryAdd(index, acceptor); // a node fills only the entry of its own address
+                _present.TryAdd(index, acceptor); // a node fills only the slot of its own address
             }
         }
     }
@@ -102,7 +102,7 @@ internal sealed class BootstrapAssignment
     private bool CountsForSuccessor(AgreementPeer peer) =>
         peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == _setup.Bootstrap.Expected && notice.ExpectOf == _setup.Bootstrap.Of && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);
 
-    /// <summary>Resolves conflicts in which several present stores share an entry. One store keeps the entry, and the others lose it.</summary>
+    /// <summary>Resolves conflicts in which several present stores share a slot. One store keeps the slot, and the others lose it.</summary>
     private void Part(List<AcceptorId> present)
     {
         HashSet<int> taken = [OwnIndex];
@@ -116,8 +116,8 @@ internal sealed class BootstrapAssignment
     }
 
     /// <summary>
-    /// Assigns an entry to each new store. In order of preference, that is the entry of the node's previous store, an unused entry, or an entry whose node is
-    /// absent. Two stores may then share an entry, but only one of them is asked to vote at a time.
+    /// Assigns a slot to each new store. In order of preference, that is the slot of the node's previous store, an unused slot, or a slot whose node is
+    /// absent. Two stores may then share a slot, but only one of them is asked to vote at a time.
     /// </summary>
     private void Enter(List<AcceptorId> present)
     {

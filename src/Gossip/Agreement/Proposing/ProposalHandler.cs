@@ -56,7 +56,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     {
         if (!_open.Remove(settled.Ticket, out var proposal))
         {
-            throw new InvalidOperationException($"Ticket {settled.Ticket} was already settled, or does not exist.");
+            throw new InvalidOperationException($"Ticket {settled.Ticket} was already answered, or does not exist.");
         }
 
         _bytes -= proposal.Change.Body.Length;

@@ -107,7 +107,7 @@ internal sealed partial class Proposer
             : evaluation.Finish(before.Lineage.IsNone ? _newLineage : default, _sessions.Expired(before, _now), IsSealDue ? _target : []);
         _history.Add(new ValueDelta(before.Position, [batch], null, after.Position));
         _proposed = after;
-        _nextBallot = new Ballot(++_highestRound, self); // above all known promises, so an acceptor that refused this ballot takes part again
+        _nextBallot = new Ballot(++_highestRound, self); // above all known promises, so an acceptor that rejected _ballot can vote in the next round
         Enter(Phase.Accepting);
         _votes.Begin(_configuration!, _storesNeeded);
         foreach (var acceptor in _configuration!.Acceptors)

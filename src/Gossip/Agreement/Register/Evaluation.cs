@@ -16,8 +16,8 @@ internal sealed class Evaluation(RegisterValue start)
 
     /// <summary>Copies the stored results of a lost register into the first batch of its successor, the register that replaces it.</summary>
     /// <remarks>
-    /// That batch has one change, which restores the lost register's state. The inherited results are added after the change has run, because they might leave
-    /// no room to store its result. They replace that result, which no client ever requests.
+    /// That batch has one change, which restores the lost register's state. The inherited results are added only after the change has run, because they could
+    /// fill the space that the change's own result needs. They overwrite that result, which no client ever requests.
     /// </remarks>
     public void Inherit(Sessions sessions)
     {

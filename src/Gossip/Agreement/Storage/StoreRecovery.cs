@@ -18,7 +18,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
         var checkpoint = directory.ReadCheckpoint();
         if (checkpoint is null)
         {
-            // Boots is incremented only after the first checkpoint is written. If it is 0, the store is new, or a crash interrupted its creation.
+            // The open count is incremented only after the first checkpoint is written. If it is 0, the store is new, or a crash interrupted its creation.
             return directory.Identity.Boots == 0 ? Create() : throw directory.Damaged("checkpoint", "is missing");
         }
 
