@@ -10,9 +10,9 @@ namespace Gossip.Coordination;
 /// </summary>
 /// <remarks>
 /// The row imitates an Orleans silo's entry, because nodes of version 0.1.0 must preserve its data without understanding it. Those nodes would drop a new field
-/// of the table, and could not replay a new kind of change. They would also fail on a row that is not a silo's entry. The results that the table stores for
-/// clients' retries cannot hold the data, because they are discarded after four minutes. Gossip cannot hold it either, because gossip is not linearizable: two
-/// nodes could each create a register.
+/// of the table, and could not replay a new kind of change. They would also fail on a row that is not a silo's entry. The data cannot be kept elsewhere. The
+/// table also stores operation results for clients that retry, but discards them after four minutes. Gossip is not linearizable, so two nodes that relied on it
+/// could each create a register.
 /// </remarks>
 internal static class CoordinationRow
 {

@@ -22,8 +22,8 @@ internal sealed partial record CoordinationState : IRegisterState
     public long Version { get; init; }
 
     /// <summary>
-    /// The register's clock: the time elapsed since the register was created. The coordinator (the node that proposes changes) measures this time, so the clock
-    /// stops while there is no coordinator.
+    /// The register's clock, by which entries expire. It starts at zero. The coordinator (the node that proposes changes) advances it, so it stops while there
+    /// is no coordinator. It can also stop while there are no leases and no entries with a time to live.
     /// </summary>
     public TimeSpan Clock { get; init; }
 

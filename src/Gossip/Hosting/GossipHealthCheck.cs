@@ -9,9 +9,9 @@ namespace Gossip.Hosting;
 /// </summary>
 /// <remarks>
 /// If the node has a table (<see cref="GossipOptions.Table"/>), the check also reports whether calls to the table can succeed, judging by local knowledge only.
-/// The result is unhealthy if the table does not exist yet, or if no majority of its voters is available. As an exception, the result is only degraded if the
-/// missing nodes have not started yet. It is also degraded if a majority is available but some voters are not, because one more failure may stop the table. The
-/// same rules apply to the lock store, once the cluster uses it. Use this as a readiness check, not as a liveness check: a restart fixes none of these states.
+/// The result is unhealthy if the table does not exist yet, or if no majority of its voters is available. If the missing nodes have not started yet, the
+/// result is degraded instead. It is also degraded if a majority is available but some voters are not, because one more failure may stop the table. The same
+/// rules apply to the lock store, once the cluster uses it. Use this as a readiness check, not as a liveness check: a restart fixes none of these states.
 /// </remarks>
 internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
 {

@@ -63,7 +63,8 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
             return null; // the store may still hold an expired entry, because its clock stops while it has no majority
         }
 
-        if (sliding > TimeSpan.Zero && Math.Abs(age) > sliding.Ticks / 10) // waits a tenth of the sliding expiration, so most reads do not write
+        // The entry is renewed only after a tenth of its sliding expiration has passed, so that most reads cause no write.
+        if (sliding > TimeSpan.Zero && Math.Abs(age) > sliding.Ticks / 10)
         {
             await WriteAsync(key, value, sliding, end, entry.Version, token).ConfigureAwait(false);
         }

@@ -34,7 +34,7 @@ public sealed class GossipLocks
     internal LockUsage Usage { get; }
 
     /// <summary>Waits until this node holds a lock.</summary>
-    /// <param name="name">The name of the lock: any text of at most <see cref="MaxNameSize"/> bytes. Case-sensitive.</param>
+    /// <param name="name">The name of the lock: 1 to <see cref="MaxNameSize"/> bytes of UTF-8. Case-sensitive.</param>
     /// <param name="options">The sharing rules, which make the lock a semaphore or a reader-writer lock. Default: one holder at a time.</param>
     /// <param name="cancellationToken">
     /// Cancels the wait. Without cancellation the call waits indefinitely, even while no majority of the voters is available.
@@ -46,11 +46,12 @@ public sealed class GossipLocks
     /// <exception cref="LockTermsException">Other requests for the lock specify a different number of <see cref="LockOptions.Permits"/>.</exception>
     /// <exception cref="GossipStateException">The node was not started, or is stopping.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <exception cref="ArgumentException">The name is empty or not valid text.</exception>
     public async Task<GossipLock> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellationToken = default) =>
         (await TryAcquireAsync(name, Timeout.InfiniteTimeSpan, options, cancellationToken).ConfigureAwait(false))!;
 
     /// <summary>Acquires a lock if it is free, or becomes free before the timeout.</summary>
-    /// <param name="name">The name of the lock: any text of at most <see cref="MaxNameSize"/> bytes. Case-sensitive.</param>
+    /// <param name="name">The name of the lock: 1 to <see cref="MaxNameSize"/> bytes of UTF-8. Case-sensitive.</param>
     /// <param name="timeout">How long to wait while another caller, on any node, holds the lock. Default: zero (do not wait).</param>
     /// <param name="options">The sharing rules, which make the lock a semaphore or a reader-writer lock. Default: one holder at a time.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -62,6 +63,8 @@ public sealed class GossipLocks
     /// <exception cref="LockTermsException">Other requests for the lock specify a different number of <see cref="LockOptions.Permits"/>.</exception>
     /// <exception cref="GossipStateException">The node was not started, or is stopping.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <exception cref="ArgumentException">The name is empty or not valid text.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is negative, and is not <see cref="Timeout.InfiniteTimeSpan"/>.</exception>
     public async Task<GossipLock?> TryAcquireAsync(
         string name, TimeSpan timeout = default, LockOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -93,6 +96,7 @@ public sealed class GossipLocks
     /// <exception cref="CoordinationLimitException">The name is too long, or the space that the locks share with the store is full.</exception>
     /// <exception cref="GossipStateException">The node stopped.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <exception cref="ArgumentException">The name is empty or not valid text.</exception>
     public Task LeadAsync(
         string name, Func<GossipLock, CancellationToken, Task> work, LeadOptions? options = null, CancellationToken cancellationToken = default)
     {

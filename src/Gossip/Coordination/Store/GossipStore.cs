@@ -80,6 +80,7 @@ public sealed class GossipStore
     /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="SetOptions.TimeToLive"/> is zero, negative or more than 100 years.</exception>
+    /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     public async Task<StoreEntry?> SetAsync(string key, MessagePayload value, SetOptions? options = null, CancellationToken cancellationToken = default)
     {
         var result = await WriteAsync(Begin().Set(key, value, options), cancellationToken).ConfigureAwait(false);
@@ -105,6 +106,8 @@ public sealed class GossipStore
     /// <exception cref="CoordinationUnavailableException">No majority of the voters answered in time.</exception>
     /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <exception cref="CoordinationLimitException">The key is too long.</exception>
+    /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     public async Task<bool> DeleteAsync(string key, long? ifVersion = null, CancellationToken cancellationToken = default)
     {
         var transaction = Begin().Delete(key);
@@ -124,6 +127,7 @@ public sealed class GossipStore
     /// <exception cref="CoordinationUnavailableException">No majority of the voters answered in time.</exception>
     /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     public async Task<long> IncrementAsync(string key, long amount = 1, CancellationToken cancellationToken = default) =>
         (await WriteAsync(Begin().Increment(key, amount), cancellationToken).ConfigureAwait(false))!.Number;
 
@@ -168,6 +172,7 @@ public sealed class GossipStore
     /// <returns>The changes.</returns>
     /// <exception cref="GossipStateException">The node stopped before the enumeration began.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="after"/> is negative.</exception>
     public async IAsyncEnumerable<StoreChange> WatchAsync(string prefix = "", long after = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);

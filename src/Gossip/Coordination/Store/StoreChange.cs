@@ -2,8 +2,8 @@ namespace Gossip;
 
 /// <summary>A change that <see cref="GossipStore.WatchAsync"/> returned.</summary>
 /// <param name="Key">
-/// The key of the entry. Empty if the change only reports a gap (<paramref name="HasGap"/>). That happens when a watch is resumed after the store has dropped
-/// changes that it missed, and no entry matches the watch's prefix.
+/// The key of the entry. Empty if the change only reports a gap (<paramref name="HasGap"/>). That happens when a watch is resumed too late to replay the
+/// changes that it missed, and no entry matches its prefix.
 /// </param>
 /// <param name="Entry">The entry after the change, or null when it was removed.</param>
 /// <param name="Position">
