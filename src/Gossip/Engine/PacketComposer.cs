@@ -22,7 +22,7 @@ internal sealed class PacketComposer(EngineContext context)
     /// </summary>
     private const int FrameSize = 64 * 1024;
 
-    /// <summary>The largest frame that an engine with these options sends, in bytes.</summary>
+    /// <summary>The largest frame that an engine with these options sends, in bytes. Only a frame with a single large broadcast can exceed it.</summary>
     public static int MaxFrameSize(EngineOptions options) => FrameSize + options.FactLimits.MaxBytes;
 
     /// <summary>

@@ -26,8 +26,8 @@ internal enum RumourKind
 }
 
 /// <summary>
-/// Identifies a rumour. A queue holds at most one rumour per key. <c>Slot</c> is the index of the rumour's subject in the member table. For broadcasts and
-/// offers, <c>Accuser</c> holds the node that first sent the broadcast.
+/// Identifies a rumour. A queue holds at most one rumour per key. <c>Slot</c> is the index of the rumour's subject in the member table. <c>Source</c> is the
+/// accuser in an accusation, and the node that first sent the broadcast in a broadcast or an offer.
 /// </summary>
 [StructLayout(LayoutKind.Auto)] // in declaration order, the fields would take 50 % more memory
 internal readonly record struct RumourKey(RumourKind Kind, int Slot, NodeId Accuser, ulong Sequence)

@@ -1,6 +1,6 @@
 namespace Gossip.Engine;
 
-/// <summary>A hash table that stores rumours (updates spread by gossip) in one array. Variables named <c>place</c> hold an index into that array.</summary>
+/// <summary>A hash table that stores rumours (updates spread by gossip) in one array.</summary>
 /// <remarks>
 /// A large cluster that is changing has many rumours, and each rumour moves between linked lists about a dozen times. The links are array indexes, which,
 /// unlike references, cost the garbage collector nothing. Adjacent rumours also share cache lines.

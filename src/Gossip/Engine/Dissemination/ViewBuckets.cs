@@ -12,7 +12,7 @@ internal readonly struct ViewBuckets : IDisposable
     public const int End = -1;
 
     private readonly int _count;
-    private readonly int[] _links; // the first slot of each bucket, followed by the next slot for each slot
+    private readonly int[] _links; // linked lists: [bucket] is the bucket's first slot, and [_count + slot] is the next slot in the same bucket
 
     /// <summary>Collects the members of the <paramref name="wanted"/> buckets.</summary>
     public ViewBuckets(MemberTable table, ReadOnlySpan<bool> wanted, ProtocolTiming timing, long now)

@@ -73,7 +73,7 @@ internal struct MemberDigest
     /// <summary>The hash that the member currently contributes to the sum of its bucket.</summary>
     public ulong Summed;
 
-    /// <summary>Whether the member changed since <c>Summed</c> was computed.</summary>
+    /// <summary>Whether the member changed since <c>SummedHash</c> was computed.</summary>
     public bool IsOutdated;
 
     /// <summary>Whether the member is in the list of dead and left members.</summary>

@@ -54,7 +54,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>If the member is dead, the time of the next attempt to contact it, in engine ticks.</summary>
     public long NextContact { get; set; }
 
-    /// <summary>Whether this node has heard of a newer version of <see cref="Facts"/>, and is waiting for the rumour before it requests the changes.</summary>
+    /// <summary>Whether this node knows that <see cref="Facts"/> has a newer version, and is waiting for the rumour before it requests the changes.</summary>
     public bool FactsAwaited { get; set; }
 
     /// <summary>The time at which the outstanding request for the member's facts times out, in engine ticks.</summary>

@@ -20,7 +20,7 @@ internal sealed partial class FactSet(FactLimits limits)
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private Fact[] _facts = []; // ordered by stamp; replaced as a whole, so a refused change has no effect
-    private ulong _complete; // the highest Version so far; a received fact with this stamp or a lower one is outdated, unless the set has it
+    private ulong _complete; // the highest Version so far; a received fact at or below this stamp is either already in the set or outdated
     private ImmutableSortedSet<string> _tags = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private MetadataMap _metadata = MetadataMap.Empty;
     private MetadataMap _system = MetadataMap.Empty;

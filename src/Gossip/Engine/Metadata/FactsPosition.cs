@@ -42,6 +42,6 @@ internal enum FactsOutcome
     /// </summary>
     Gap,
 
-    /// <summary>The delta exceeds <see cref="FactLimits"/>, and nothing changed. If this persists, start again with an empty set.</summary>
+    /// <summary>The delta exceeds <see cref="FactLimits"/>, and nothing changed.</summary>
     Refused,
 }

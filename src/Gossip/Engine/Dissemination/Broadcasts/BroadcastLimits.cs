@@ -48,8 +48,8 @@ internal static class BroadcastLimits
     public const int DefaultBytes = 16 * 1024 * 1024;
 
     /// <summary>
-    /// A node's own broadcasts that are still spreading may fill at most 1 / <c>OwnShare</c> of the window. Otherwise they could evict each other before
-    /// all members have received them.
+    /// A node's own broadcasts that are still spreading may fill at most 1 / <c>OwnShareDivisor</c> of the window. Otherwise they could evict each other
+    /// before all members have received them.
     /// </summary>
     public const int OwnShare = 2;
 

@@ -264,8 +264,8 @@ internal sealed class BroadcastRepair
     }
 
     /// <summary>
-    /// Writes a digest of the kept broadcasts. If some do not fit, the next digest starts with those. Only a complete digest asks for an answer, because an
-    /// incomplete one does not show what this node lacks.
+    /// Writes a digest of the kept broadcasts. If some origins do not fit, the next digest starts with them. Only a complete digest asks for an answer,
+    /// because an incomplete one does not show what this node lacks.
     /// </summary>
     /// <param name="writer">The packet to write to.</param>
     /// <param name="asks">Whether to ask the receiver to list the broadcasts that this node lacks.</param>

@@ -31,7 +31,7 @@ internal sealed record BroadcastTiming(ProtocolTiming Timing, TimeSpan Window)
     public TimeSpan FetchTimeout => Timing.ProbeInterval * FetchPeriods;
 
     /// <summary>
-    /// Gets the time that a broadcast needs to reach all members. During this time, this node does not send new broadcasts that would evict it.
+    /// Gets the time that a broadcast needs to reach all members. During this time, this node sends no broadcast that would evict it from the window.
     /// </summary>
     public TimeSpan Settling(int members) => Timing.SpreadTime(members);
 }

@@ -206,8 +206,8 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     }
 
     /// <summary>
-    /// Whether this node can send another broadcast without evicting any of its own broadcasts that are still spreading. Checks their number as well as their
-    /// size, because a window keeps only a limited number of broadcasts per origin. If there is room, the new broadcast is counted as spreading.
+    /// Reserves room in the window for a new broadcast from this node. Returns false if it could evict a broadcast that is still spreading. Limits the number
+    /// of this node's spreading broadcasts as well as their size, because a window keeps only a limited number per origin.
     /// </summary>
     private bool HasRoomToSpread(int bytes)
     {

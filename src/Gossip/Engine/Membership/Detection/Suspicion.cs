@@ -22,7 +22,7 @@ internal sealed class Suspicion
         Deadline = EndsAt();
     }
 
-    /// <summary>The accusers, in the order in which their accusations arrived. Only as many are kept as can shorten the suspicion.</summary>
+    /// <summary>The accusers, in the order in which their accusations arrived. Accusers beyond the needed confirmations are not kept.</summary>
     public IReadOnlyList<NodeId> Accusers => _accusers;
 
     public int Confirmations => _accusers.Count - 1;

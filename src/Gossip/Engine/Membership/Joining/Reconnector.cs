@@ -24,8 +24,8 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
     private long _next = long.MaxValue;
 
     /// <summary>
-    /// The time of the next round. There is no deadline while no known member is dead or has left and <see cref="FormerMembers"/> is empty. This lets an idle
-    /// process sleep.
+    /// The time of the next round. If all known members are present and <see cref="FormerMembers"/> is empty, there is no deadline, so an idle process
+    /// can sleep.
     /// </summary>
     public long NextDeadline => context.Table.PresentCount == context.Table.Count && former.Count == 0 ? long.MaxValue : _next;
 
