@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Gossip.Messaging;
 
-/// <summary>Runs received messages and requests through the middleware and the handler. Without middleware there is no overhead.</summary>
+/// <summary>Runs received messages, requests, publications and streams through the middleware and the handler. An empty pipeline adds no overhead.</summary>
 internal sealed class InboundPipeline
 {
     private readonly Chain<MessageMiddleware> _chain = new();

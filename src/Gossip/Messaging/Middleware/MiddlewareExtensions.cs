@@ -8,7 +8,7 @@ namespace Gossip;
 public static class MiddlewareExtensions
 {
     /// <summary>
-    /// Refuses messages and requests of one type unless a rule allows them. The sender gets <see cref="SendOutcome.Failed"/> or a
+    /// Refuses messages, requests and publications of one type unless a rule allows them. The sender gets <see cref="SendOutcome.Failed"/> or a
     /// <see cref="RemoteHandlerException"/> that reports an <see cref="UnauthorizedAccessException"/>. Streams are not checked, because their type
     /// numbers are independent of message types.
     /// </summary>
@@ -18,7 +18,9 @@ public static class MiddlewareExtensions
     /// </remarks>
     /// <param name="messages">The node's messaging API.</param>
     /// <param name="type">The message type number.</param>
-    /// <param name="isAllowed">The rule. It receives the message and the sending member. The member is null if the sender is a client.</param>
+    /// <param name="isAllowed">
+    /// The rule. It receives the message and the sending member. The member is null if the sender is a client, or is not in this node's view.
+    /// </param>
     /// <returns>A registration that removes the rule when it is disposed.</returns>
     /// <exception cref="MessageTypeException">The number is out of range.</exception>
     public static IDisposable Authorize(this GossipMessaging messages, int type, Func<MessageContext, ClusterMember?, bool> isAllowed)
@@ -33,7 +35,7 @@ public static class MiddlewareExtensions
     }
 
     /// <summary>
-    /// Refuses messages and requests of one type unless the sender is a member with the given tag. See
+    /// Refuses messages, requests and publications of one type unless the sender is a member with the given tag. See
     /// <see cref="Authorize(GossipMessaging, int, Func{MessageContext, ClusterMember?, bool})"/>.
     /// </summary>
     /// <param name="messages">The node's messaging API.</param>
@@ -47,7 +49,9 @@ public static class MiddlewareExtensions
         return messages.Authorize(type, (_, sender) => sender?.HasTag(tag) == true);
     }
 
-    /// <summary>Logs each handled message and request with its type, id, sender, size, duration and exception. It never logs the content.</summary>
+    /// <summary>
+    /// Logs each handled message, request, publication and stream with its type, id, sender, size, duration and exception. It never logs the content.
+    /// </summary>
     /// <param name="messages">The node's messaging API.</param>
     /// <param name="logger">The logger.</param>
     /// <param name="level">

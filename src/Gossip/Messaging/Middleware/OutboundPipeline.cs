@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Gossip.Messaging;
 
-/// <summary>Runs messages and requests through the outbound middleware and sends them.</summary>
+/// <summary>Runs the outbound middleware before a message, request or publication is sent, or a stream is opened.</summary>
 internal sealed class OutboundPipeline
 {
     private readonly Chain<OutboundMiddleware> _chain = new();

@@ -21,7 +21,7 @@ internal sealed class PayloadCompression
 
     private const int SizeBytes = sizeof(int);
 
-    /// <summary>Compression must save at least the payload size divided by this number. A smaller saving is not worth the cost of decompression.</summary>
+    /// <summary>Compression must save at least one eighth of the payload. A smaller saving is not worth the cost of decompression.</summary>
     private const int LeastSaving = 8;
 
     private readonly ImmutableArray<IPayloadCompressor> _preferred;

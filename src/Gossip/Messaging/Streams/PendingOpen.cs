@@ -27,7 +27,7 @@ internal sealed class PendingOpen(NodeInstance target, StreamParameters terms, S
 
     public bool TryClaim() => Interlocked.Exchange(ref _claimed, 1) == 0;
 
-    /// <summary>Ends the wait with an exception.</summary>
+    /// <summary>Fails the request and releases its slot, unless the request has already been claimed.</summary>
     public void Fail(Exception error)
     {
         if (TryClaim())

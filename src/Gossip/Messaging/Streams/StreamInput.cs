@@ -4,7 +4,8 @@ using System.IO.Pipelines;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The reader of a stream's input. It reports consumed bytes to the stream, which then grants the sender the same amount of flow-control credit.
+/// The reader of a stream's input. It reports consumed bytes to the stream, which grants flow-control credit for them once they add up to half the
+/// receive window.
 /// </summary>
 internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeReader
 {

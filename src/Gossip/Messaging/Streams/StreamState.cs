@@ -1,8 +1,8 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The kinds of frames that one side of a stream may need to send. An answer accepts the stream, and a reset aborts it. A stop asks the other side to stop
-/// sending, and credit allows it to send more. An end follows the last data frame.
+/// The kinds of frames that one side of a stream may need to send. <see cref="Answer"/> accepts the stream, and <see cref="Reset"/> aborts it.
+/// <see cref="Stop"/> asks the other side to stop sending, and <see cref="Credit"/> allows it to send more. <see cref="End"/> follows the last data frame.
 /// </summary>
 internal enum StreamStep
 {
@@ -35,8 +35,8 @@ internal readonly record struct StreamStepFrame(StreamStep Step, long Offset = 0
 internal sealed class StreamState(long limit, int window, bool owesAnswer)
 {
     /// <summary>
-    /// New credit is sent once the reader has consumed the window size divided by this number. A lower threshold would cause many credit frames, and
-    /// a higher one would stall senders.
+    /// New credit is sent each time the reader has consumed half the window. A lower threshold would cause many credit frames, and a higher one would
+    /// stall senders.
     /// </summary>
     private const int CreditPart = 2;
 

@@ -14,7 +14,7 @@ public sealed class TagExpression
     /// <summary>The largest length of an expression in characters: 4096.</summary>
     public const int MaxLength = 4096;
 
-    /// <summary>The deepest nesting of parentheses and negations: 64.</summary>
+    /// <summary>The maximum nesting depth: 64. Each parenthesised group and each negation adds one level, and so does the innermost tag.</summary>
     public const int MaxDepth = 64;
 
     private readonly string _text;

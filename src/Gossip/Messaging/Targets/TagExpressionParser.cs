@@ -53,7 +53,7 @@ internal ref struct TagExpressionParser
         var start = Next();
         if (++_depth > TagExpression.MaxDepth)
         {
-            throw Error($"more than {TagExpression.MaxDepth} nested groups and negations");
+            throw Error($"more than {TagExpression.MaxDepth} levels of nesting");
         }
 
         Func<ClusterMember, bool> condition;

@@ -2,7 +2,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// The member side of subscribing through a proxy. Clients are not in the members' views, so this member subscribes on their behalf and forwards
-/// publications to them. A client must renew its subscriptions periodically. They end when the client's connection closes or the renewals stop.
+/// publications to them. A client must renew its subscriptions periodically. The subscriptions end when its connection closes or the renewals stop.
 /// </summary>
 internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, LocalSubscriptions local, InterestAnnouncer announcer, CancellationToken stopped)
 {

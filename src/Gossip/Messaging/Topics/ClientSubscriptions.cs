@@ -166,7 +166,7 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         }
     }
 
-    /// <summary>Chooses a new proxy if the current one has failed or is gone. Returns false when there is nothing to announce.</summary>
+    /// <summary>Chooses a new proxy if the current one has failed, left or died. Returns false when there is nothing to renew or withdraw.</summary>
     private bool TryTurn(out NodeInstance? proxy, out Task changed)
     {
         lock (_gate)

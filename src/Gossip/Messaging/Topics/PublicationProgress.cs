@@ -66,7 +66,7 @@ internal sealed class PublicationProgress(PublicationPlan plan)
         return [.. all.Where(static part => !part.Nodes.IsEmpty)];
     }
 
-    /// <summary>Reports the outcome of a message at one of its nodes.</summary>
+    /// <summary>Records the outcome of a message at one of its recipients.</summary>
     /// <param name="part">The message.</param>
     /// <param name="node">The node instance that subscribed.</param>
     /// <param name="outcome">The outcome.</param>

@@ -78,7 +78,7 @@ internal sealed class TopicTrie<T>
     {
         if (at.Further is not null)
         {
-            found.AddRange(at.Further); // at least one level follows
+            found.AddRange(at.Further); // > needs at least one more level, and the topic always has one here
         }
 
         var end = topic.IndexOf(TopicSyntax.Separator);

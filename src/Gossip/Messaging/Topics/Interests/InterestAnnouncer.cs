@@ -177,8 +177,8 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
                 var (target, answer) = await sender.RequestAsync(instance.Id, type, payload, Options, stopped).ConfigureAwait(false);
                 if (target == instance && answer.Outcome == SendOutcome.Handled && InterestFormat.TryRead(answer.Reply.Encoded.Span, out var version, out _))
                 {
-                    // If the member's version did not advance, it ignored the changes, so send the full list next. That can happen even within the
-                    // subscription limits, because the member counts only the additions against the limits, not the removals.
+                    // If the member's version did not advance, it ignored the changes, so send the full list next. A member can ignore valid changes,
+                    // because its check of the subscription limits counts the additions without subtracting the removals.
                     takesChanges = TakesChanges(host.View, instance) && (changes is null || version > (known ?? acknowledged));
                     known = version;
                     if (Acknowledge(instance, self, version))
@@ -226,7 +226,7 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     }
 
     /// <summary>
-    /// Whether sending to a member can stop: no caller is waiting, the member is not alive, or it has confirmed every awaited version. The next
+    /// Ends sending to a member and returns true if no caller is waiting, the member is not alive, or it has confirmed every awaited version. The next
     /// <see cref="AnnounceAsync"/> restarts sending.
     /// </summary>
     private bool IsDone(NodeInstance instance, out ulong acknowledged)

@@ -248,7 +248,8 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
     }
 
     /// <summary>
-    /// Whether fetching from a member can stop, because its latest version is known or it is gone. A later view change restarts fetching if needed.
+    /// Ends fetching from a member and returns true if its latest version is known, or it is neither alive nor suspected. A later view change restarts
+    /// fetching if needed.
     /// </summary>
     private bool IsDone(NodeInstance instance)
     {
