@@ -23,7 +23,7 @@ internal sealed partial class HandlerDispatcher
     private readonly List<HandlerSlot> _all = []; // created on demand
     private readonly Stack<HandlerSlot> _slots = new(); // the idle ones
     private readonly HashSet<HandlerEntry> _entries = []; // handlers whose gates are in use
-    private readonly HashSet<HandlerSlot> _excluded = []; // slots that WhenIdle ignores, because their own handlers await it
+    private readonly HashSet<HandlerSlot> _excluded = []; // slots that WhenIdle ignores, because their handlers are awaiting WhenIdle
     private int _running;
     private int _threads; // running handlers that occupy a thread, as opposed to being suspended in an await
     private int _waiting; // messages that wait for a slot, at a gate, or for an earlier message
@@ -69,7 +69,7 @@ internal sealed partial class HandlerDispatcher
     {
         var bytes = _options.HandlerBytes - Volatile.Read(ref _bytes);
 
-        // LargestShare limits one handler to 7/8 of the queue. The queue is therefore a seventh larger, so that one handler can queue HandlerQueue messages.
+        // MaxShareFactor limits one handler to 7/8 of the queue. The queue is a seventh larger, so that one handler can still queue HandlerQueue messages.
         var places = (long)_options.HandlerQueue + (_options.HandlerQueue / LargestShare) - _waiting;
         return _closed ? Refusal.Stopping
             : size > bytes || handler.Bytes / LargestShare > bytes ? Refusal.BytesFullThere

@@ -235,7 +235,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>
-    /// Sends the leading parts of a reply that is too large for one frame. Returns the answer that carries the end of the reply, or the failure.
+    /// Sends the parts of a reply that is too large for one frame. Returns the answer that carries the tail of the reply, or the failure.
     /// </summary>
     private async ValueTask<Answer> SendAheadAsync(InboundMessage message, Answer answer, CancellationToken token)
     {

@@ -7,7 +7,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 {
     private static readonly AsyncLocal<HandlerSlot?> Running = new();
 
-    private InboundMessage[] _messages = new InboundMessage[1]; // grows in TryGiveBatch, which only ordered handlers need
+    private InboundMessage[] _messages = new InboundMessage[1]; // grows in TryAssignBatch, which only ordered handlers need
     private ExecutionContext? _context; // a context in which Current is this slot; captured once, which saves an allocation per message
     private int _next; // the index of the next message
 

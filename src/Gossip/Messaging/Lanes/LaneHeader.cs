@@ -79,7 +79,7 @@ internal struct LaneHeader
     /// <summary>Whether the sender wants an acknowledgement at once.</summary>
     public bool Asks { readonly get => _asks; init => _asks = value; }
 
-    /// <summary>The number of the lane in the opposite direction. The properties below describe that lane.</summary>
+    /// <summary>The number of the lane in the opposite direction, which this packet acknowledges. The properties below describe that lane.</summary>
     public ulong AckedLane { readonly get => _ackedLane; init => _ackedLane = value; }
 
     /// <summary>The frame number up to which all frames have arrived. If <see cref="IsLost"/> is set, this is the number of the refused frame.</summary>

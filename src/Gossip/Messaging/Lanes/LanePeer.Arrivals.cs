@@ -26,7 +26,7 @@ internal sealed partial class LanePeer
     private const int OwedBetweenLooks = 8; // while batching, the clock is read only once per this many answers
 
     private readonly Lock _arriving = new(); // serializes frames, which can arrive on two connections at the same time
-    private readonly List<PendingCall> _answered = []; // the calls that the current answer completes; guarded by _arriving
+    private readonly List<PendingCall> _answered = []; // the calls that the current answer completes; guarded by _receiveLock
     private int _unacknowledged;
     private int _owed; // the number of answers added since the last packet was sent
     private TimeSpan _owedSince;

@@ -6,13 +6,12 @@ namespace Gossip.Messaging;
 /// </summary>
 /// <remarks>
 /// A lane is an ordered, acknowledged sequence of frames. A call is a message or request that awaits its outcome. Each call needs one of this node's
-/// <see cref="MessagingOptions.MaxPending"/> slots (called <c>Place</c> in the code). A message also needs room in the other node's flow-control window
-/// (<c>Room</c>).
+/// <see cref="MessagingOptions.MaxPending"/> slots. A message also needs room in the other node's flow-control window.
 /// </remarks>
 internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
 {
     /// <summary>
-    /// The smallest flow-control window: the number of sent messages that the other node may have left to handle. It applies until the other node announces a
+    /// The smallest flow-control window: the number of sent messages that may be unfinished at the other node. It applies until the other node announces a
     /// larger window.
     /// </summary>
     public const int LeastRoom = 1024;
@@ -197,7 +196,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         Finish(changes);
     }
 
-    // The members below, up to but not including Finish, are called with the lock held. Changes collects the work to do after the lock is released.
+    // The members below, up to but not including ApplyChanges, are called with the lock held.
 
     /// <summary>Adds a call to the outgoing lane. If a limit is reached, queues or refuses the call instead.</summary>
     private void Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, ref Changes changes)

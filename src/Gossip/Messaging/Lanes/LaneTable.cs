@@ -10,12 +10,12 @@ namespace Gossip.Messaging;
 /// </summary>
 /// <remarks>
 /// A lane is an ordered, acknowledged sequence of frames to one node. A call is a message or request that awaits its outcome. Each call takes one of the
-/// <c>MaxPending</c> slots (called <c>Place</c> in the code).
+/// <c>MaxPending</c> slots.
 /// </remarks>
 internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters, AnswersUnderWay answering, MessagingOptions options)
 {
     /// <summary>
-    /// The largest number of peers that are kept for strangers, which are nodes outside the cluster view: clients, former members, and members not yet seen. At
+    /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
     /// the limit, up to an eighth of these peers are evicted, the longest idle first. If an evicted node resends a frame, the frame could be handled twice.
     /// </summary>
     private const int MaxStrangers = 8192;
@@ -133,7 +133,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
             }
         }
 
-        _ = TryMakeRoomForStranger(); // a member that the cluster has forgotten counts as a stranger
+        _ = TryMakeRoomForStranger(); // members that were removed from the view count towards MaxNonMemberPeers
     }
 
     /// <summary>Completes when no call waits for its outcome.</summary>
@@ -141,7 +141,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     {
         lock (_gate)
         {
-            // ReturnPlaces takes no lock. The fence ensures that either ReturnPlaces sees _idle, or this thread sees the returned slots.
+            // ReleaseSlots takes no lock. The fence ensures that either ReleaseSlots sees _idle, or this thread sees the released slots.
             var idle = _idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
             Interlocked.MemoryBarrier();
             SignalWhenIdle();

@@ -7,7 +7,7 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class ArrivalOrder
 {
-    private readonly bool[] _arrived = new bool[DeliveryWindow.Size]; // a ring of flags for the sequence numbers after _complete
+    private readonly bool[] _arrived = new bool[DeliveryWindow.Size]; // a ring of flags for the sequence numbers after _completeUpTo
     private readonly SortedDictionary<ulong, InboundMessage> _held = [];
     private object? _key;
     private ulong _complete; // each message up to this number has arrived, or never will

@@ -75,7 +75,7 @@ internal sealed partial class PendingDeliveries
             var found = TryPeer(target, out var peer);
             sequence = found ? peer!.Next(lane) : 0;
             sent = found ? peer!.Sent : null;
-            StartWaiting(); // TryPeer may have ended the deliveries to an earlier generation, which makes room
+            StartWaiting(); // TryGetOrCreatePeer may have ended the deliveries to an earlier generation, which makes room
             if (_idlePeers.Count == 0)
             {
                 return found;

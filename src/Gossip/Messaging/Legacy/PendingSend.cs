@@ -20,7 +20,7 @@ internal sealed class PendingSend(NodeInstance target, ReadOnlyMemory<byte> body
             Interlocked.MemoryBarrier();
             if (_result.GetStatus(_result.Version) != ValueTaskSourceStatus.Pending)
             {
-                _cancellation.Unregister(); // the delivery ended before the registration was stored, so Tell did not remove it
+                _cancellation.Unregister(); // the delivery ended before the registration was stored, so ReportResult did not remove it
             }
         }
 

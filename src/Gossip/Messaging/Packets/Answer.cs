@@ -32,7 +32,7 @@ internal static class Refusal
     public const string BytesFullThere = $"{Overloaded}: the target's buffer for received messages is full (MessagingOptions.HandlerBytes)";
     public const string Stopping = "stopping";
 
-    // Senders recognize the next two reasons by their prefix (see IsOfEncoding), so these texts must not change.
+    // Senders recognize the next two reasons by their prefix (see IsUnknownEncoding), so these texts must not change.
     public const string Codec = "unknown codec";
     public const string Compression = "unknown compression";
 

@@ -1,7 +1,7 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The paths on which messages of one sender arrive. Each path has its own sequence numbers, because a message on one path can overtake those on another.
+/// The kinds of traffic that a sender numbers separately, because a message of one kind can overtake messages of another kind.
 /// </summary>
 internal enum DeliveryLane
 {

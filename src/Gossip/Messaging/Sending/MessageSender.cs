@@ -265,7 +265,7 @@ internal sealed class MessageSender(
             : new LaneMessage(Envelope.EncodeBody(mode, type, PartSender.EndOf(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list));
 
     /// <summary>
-    /// Sends all but the last part of a payload that is too large for one frame. Returns the remaining timeout, and the failure if there was one.
+    /// Sends the parts of a payload that is too large for one frame, but not its tail. Returns the remaining timeout, and the failure if there was one.
     /// </summary>
     private async ValueTask<(PartList Parts, TimeSpan TimeLeft, Answer? Obstacle)> SendAheadAsync(
         NodeInstance to, PartList list, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
@@ -282,8 +282,8 @@ internal sealed class MessageSender(
     }
 
     /// <summary>
-    /// Sends a message that is too large for one frame. Each target first gets all but the last part of the payload, and then the message itself, which
-    /// carries the last part.
+    /// Sends a message that is too large for one frame. Each target first gets the parts of the payload, and then the message itself, which carries
+    /// the tail of the payload.
     /// </summary>
     private async Task<ImmutableArray<TargetResult>> SendLargeAsync(
         ImmutableArray<Target.Recipient> recipients, PartList list, MessagePayload payload, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
