@@ -3,7 +3,7 @@ namespace Gossip;
 /// <content>Queries for the current activity of a node.</content>
 public sealed partial class GossipNode
 {
-    /// <summary>The message type number, reserved by the library, of an activity request.</summary>
+    /// <summary>The reserved message type number for an activity request.</summary>
     private const int ActivityType = 33;
 
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(2);

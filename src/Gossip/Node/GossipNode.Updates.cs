@@ -5,7 +5,7 @@ namespace Gossip;
 /// <content>Remote updates of other nodes' tags and metadata.</content>
 public sealed partial class GossipNode
 {
-    /// <summary>The message type number, reserved by the library, of a request to change another node's tags and metadata.</summary>
+    /// <summary>The reserved message type number for a request to change another node's tags and metadata.</summary>
     private const int UpdateType = 35;
 
     private static readonly RequestOptions RemoteUpdate = new() { Timeout = TimeSpan.FromSeconds(5) };

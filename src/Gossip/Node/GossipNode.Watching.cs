@@ -87,6 +87,9 @@ public sealed partial class GossipNode
     /// <param name="period">The interval, which must be greater than zero. A slow reader skips ticks instead of receiving several at once.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <returns>The view at each tick.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// <paramref name="period"/> is not valid for a <see cref="PeriodicTimer"/>. Thrown when the enumeration starts.
+    /// </exception>
     public async IAsyncEnumerable<ClusterView> TicksAsync(TimeSpan period, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var timer = new PeriodicTimer(period, _time);

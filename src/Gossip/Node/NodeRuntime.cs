@@ -101,7 +101,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     public Exception? Failure { get; private set; }
 
     /// <summary>
-    /// The error that only a restart of the process can fix, or null. It has stopped either the whole node, or its voting on the table or lock store.
+    /// The error that stopped the node, or stopped its voting on the table or lock store. Only a process restart fixes it. Null if there is none.
     /// </summary>
     public Exception? Fault => Failure ?? Table?.Agreement.Failure ?? Coordination?.Host?.Agreement.Failure;
 

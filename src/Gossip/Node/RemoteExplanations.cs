@@ -8,7 +8,7 @@ namespace Gossip.Node;
 /// </summary>
 internal sealed class RemoteExplanations
 {
-    /// <summary>The message type number, reserved by the library, of the question. The payload is the id of the member to explain.</summary>
+    /// <summary>The reserved message type number for an explanation request. The payload is the id of the member to explain.</summary>
     public const int QuestionType = 34;
 
     private const int SinceField = 1;

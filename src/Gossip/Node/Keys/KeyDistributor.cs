@@ -11,7 +11,7 @@ namespace Gossip.Node;
 /// </summary>
 internal sealed class KeyDistributor : IKeyCluster
 {
-    /// <summary>The message type number, reserved by the library, of a key change. The reply is a <see cref="KeyReport"/>.</summary>
+    /// <summary>The reserved message type number for a key change. The reply is a <see cref="KeyReport"/>.</summary>
     public const int OrderType = 32;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);

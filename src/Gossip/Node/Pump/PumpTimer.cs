@@ -15,7 +15,7 @@ internal sealed class PumpTimer : IAsyncDisposable
     /// </summary>
     private static readonly long Grain = TimeSpan.FromMilliseconds(4).Ticks;
 
-    /// <summary>Limits the padding to 1 / <c>GrainPart</c> of the delay.</summary>
+    /// <summary>Limits the padding to 1 / <c>PaddingDivisor</c> of the delay.</summary>
     private const int GrainPart = 16;
 
     private readonly PumpClock _clock;
@@ -46,7 +46,7 @@ internal sealed class PumpTimer : IAsyncDisposable
     public void Arm(long deadline)
     {
         Volatile.Write(ref _deadline, deadline);
-        Interlocked.MemoryBarrier(); // the reader writes _readerWakes and then reads _deadline, so at least one thread sees the other's write
+        Interlocked.MemoryBarrier(); // the reader writes _readerWakeTime and then reads _deadline, so at least one thread sees the other's write
         if (Volatile.Read(ref _readerWorks) || Volatile.Read(ref _readerWakes) <= deadline)
         {
             return;

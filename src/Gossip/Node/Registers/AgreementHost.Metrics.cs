@@ -16,8 +16,8 @@ internal sealed partial class AgreementHost
     public long Elections => Volatile.Read(ref _elections);
 
     /// <summary>
-    /// Requests a fresh status of the register, and returns the latest one without waiting. If the engine is busy, that is the status from an earlier call,
-    /// or null if there is none.
+    /// Requests a fresh status of the register, and returns the latest one without waiting. If the engine is busy, the result is the status from an
+    /// earlier call, or null if there is none.
     /// </summary>
     public TableStatus? Observe()
     {

@@ -64,7 +64,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
             var seen = -1L;
 
             // Stop as soon as the register's processing loop has ended, because reads then fail immediately. If many watches kept retrying, they would
-            // occupy all threads, and leave none for EndAsync to complete _versions.
+            // occupy all threads, and leave none for CleanUpWhenEndedAsync to complete _versions.
             while (!Agreement.Ended.IsCompleted && _versions.Read(out var latest, out var next))
             {
                 if (seen >= 0 && latest <= seen)

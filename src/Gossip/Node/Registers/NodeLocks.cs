@@ -116,7 +116,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         _agent.Release(_register.Clock.Now, held.Request, next);
     });
 
-    /// <summary>Starts or ends a user's watch.</summary>
+    /// <summary>Counts a user's watch as started or ended. The agent watches the lock store while the count is above zero.</summary>
     public void Watch(bool begins) => Run(() =>
     {
         var before = _watchers > 0;

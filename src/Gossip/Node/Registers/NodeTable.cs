@@ -50,7 +50,7 @@ internal sealed class NodeTable : IAsyncDisposable
 
     /// <summary>
     /// Derives the bootstrap plan from the seeds. The plan lists the nodes that create the first table. A voting node that is not among its own seeds adds
-    /// itself to the list. A list that was extended in this way is used only if every node in it arrives at the same list.
+    /// itself to the list. Such an extended list is used only if every listed node derives the same list.
     /// </summary>
     private static BootstrapPlan Listed(ImmutableArray<NodeEndpoint> seeds, NodeEndpoint own, bool votes)
     {

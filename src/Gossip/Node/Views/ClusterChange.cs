@@ -31,8 +31,8 @@ public sealed record ClusterChange(ClusterChangeKind Kind, ClusterMember? Previo
 }
 
 /// <summary>A change of one metadata key of one member.</summary>
-/// <param name="Member">The member after the change.</param>
+/// <param name="Member">The member after the change. If the member was removed from the view, this is its last snapshot.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Previous">The value before the change, or null if the key was not set.</param>
-/// <param name="Current">The value after the change, or null when it was deleted.</param>
+/// <param name="Current">The value after the change, or null if the key was deleted or the member was removed.</param>
 public sealed record MetadataChange(ClusterMember Member, string Key, MetadataValue? Previous, MetadataValue? Current);

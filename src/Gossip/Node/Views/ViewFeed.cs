@@ -28,7 +28,7 @@ internal sealed class ViewFeed(ClusterView initial)
         waiters.TrySetResult();
     }
 
-    /// <summary>Completes when the view differs from the given one.</summary>
+    /// <summary>Completes when the current view differs from the given one, or when the feed is completed.</summary>
     public Task ChangeAfter(ClusterView seen)
     {
         lock (_gate)
@@ -125,5 +125,5 @@ internal sealed class ViewFeed(ClusterView initial)
         old.Instance != now.Instance ? ClusterChangeKind.Restarted
         : old.State != now.State ? ClusterChangeKind.StateChanged
         : !ReferenceEquals(old.Tags, now.Tags) || !ReferenceEquals(old.Metadata, now.Metadata) ? ClusterChangeKind.Updated
-        : null; // only the incarnation or address changed
+        : null; // only other details changed, such as the incarnation, the address or the library's internal values
 }

@@ -25,7 +25,7 @@ internal sealed record WebAddress
     /// <summary>Whether the connection is encrypted (<c>wss</c> or <c>https</c>).</summary>
     public bool IsEncrypted => Uri.Scheme is "wss" or "https";
 
-    /// <summary>The URL for plain requests: the same URL with the scheme <c>http</c> or <c>https</c>.</summary>
+    /// <summary>The URL for HTTP requests: the same URL with the scheme <c>http</c> or <c>https</c>.</summary>
     public Uri Requests => IsWebSocket ? new UriBuilder(Uri) { Scheme = IsEncrypted ? "https" : "http" }.Uri : Uri;
 
     /// <summary>Parses a URL with the scheme <c>ws</c>, <c>wss</c>, <c>http</c> or <c>https</c>, a host, a port and a path.</summary>
@@ -52,7 +52,7 @@ internal sealed record WebAddress
         return true;
     }
 
-    /// <summary>Replaces the host and the port of the URL.</summary>
+    /// <summary>Creates a copy of the URL with another host and port. Returns false if the result is not a valid address.</summary>
     public bool TryMoveTo(string host, ushort port, [NotNullWhen(true)] out WebAddress? moved)
     {
         moved = null;
