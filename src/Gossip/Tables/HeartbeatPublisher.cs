@@ -44,8 +44,8 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
                     "The number of rows for which this node publishes heartbeats", MaxRows + 1, MaxRows, "Send heartbeats from the node that owns the row.");
             }
 
-            // SetAsync may publish the time even if it throws, so record the time first. A later attempt then cannot lower it, and RetractAsync still removes
-            // the fact.
+            // SetAsync may publish the time even if it throws, so record the time first. A later attempt then cannot lower it, and RemoveOrphansAsync still
+            // removes the fact.
             var latest = reported?.Time > time ? reported.Time : time;
             var mark = Interlocked.Increment(ref _count);
             _published[key] = new Published(latest, mark, IsCertain: false);

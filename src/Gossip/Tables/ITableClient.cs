@@ -11,7 +11,8 @@ namespace Gossip;
 /// </para>
 /// <para>
 /// A key has at most 512 bytes of UTF-8 and a row at most 65 536 bytes. The table has at most 3 MiB, counting keys, values and 16 extra bytes for each
-/// row: about ten thousand rows of 250 bytes.
+/// row: about ten thousand rows of 250 bytes. The reserved key <c>gossip.coordination</c>, and any key that contains U+FFFD, causes an
+/// <see cref="ArgumentException"/>.
 /// </para>
 /// <para>
 /// Calls that need a majority throw <see cref="TableUnavailableException"/> if no majority answers within <see cref="TableOptions.OperationTimeout"/>. They

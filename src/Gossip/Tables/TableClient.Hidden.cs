@@ -3,7 +3,7 @@ using Gossip.Agreement;
 namespace Gossip.Tables;
 
 /// <content>
-/// Manages the hidden row, which users of the table do not see. It identifies the separate register (agreed value) that holds the locks and the store.
+/// Manages the hidden row, which users do not see. It identifies the separate register (agreed value) that holds the locks and the key-value store.
 /// </content>
 internal sealed partial class TableClient
 {
@@ -37,7 +37,7 @@ internal sealed partial class TableClient
 
     private static StoredRow? Hidden(RegisterValue value) => ((TableState)value.State).Rows.GetValueOrDefault(TableState.HiddenKey);
 
-    /// <summary>Removes all rows except the hidden one. Without that row, nodes would create a second register for the locks and the store.</summary>
+    /// <summary>Removes all rows except the hidden one. Without that row, nodes would create a second register for the locks and the key-value store.</summary>
     private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
     {
         var start = _time.GetTimestamp();

@@ -6,7 +6,7 @@ namespace Gossip.Tables;
 /// <remarks>Heartbeat times and versions never decrease here, even after a stale view or the death of the member that published them.</remarks>
 internal sealed class TableGossip
 {
-    /// <summary>The number of heartbeats without a row that may accumulate before pruning. Pruning removes those that no member publishes.</summary>
+    /// <summary>How many orphans (heartbeats without a row) may accumulate before pruning. Pruning removes those that no member publishes.</summary>
     private const int Slack = 1024;
 
     private readonly Dictionary<string, long> _times = new(StringComparer.Ordinal);
@@ -93,7 +93,7 @@ internal sealed class TableGossip
             ReadFacts(member.SystemFacts);
         }
 
-        _pruneAbove = Slack + _times.Count; // at least Slack more heartbeats fit before the next pruning, however many members publish
+        _pruneAbove = Slack + _times.Count; // at least MaxOrphans more heartbeats fit before the next pruning, however many members publish
     }
 
     private void ReadFacts(MetadataMap facts)

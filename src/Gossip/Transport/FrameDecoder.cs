@@ -4,8 +4,8 @@ namespace Gossip.Transport;
 
 /// <summary>
 /// Splits a byte stream into packets, each of which arrives in a length-prefixed frame. The buffer doubles only when received bytes have filled it, never
-/// because a peer announces a large length. A large frame can fill the buffer, and so can many small ones, in which case growth stops at
-/// <see cref="BusySize"/>. The buffer shrinks again afterwards.
+/// because a peer announces a large length. If many small frames fill the buffer, it grows only up to <see cref="BusySize"/>. A single large frame can make
+/// it grow further. The buffer shrinks again afterwards.
 /// </summary>
 internal sealed class FrameDecoder(int maxFrameSize) : IDisposable
 {

@@ -42,7 +42,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
 
     /// <summary>Copies a frame into the queue if there is room and no other sender waits.</summary>
     /// <param name="packet">The packet.</param>
-    /// <param name="held">True to queue the frame without waking the writer. <see cref="Flush"/>, or the next frame that is not held, wakes it.</param>
+    /// <param name="held">True to queue the frame without waking the writer. <see cref="Flush"/>, or the next frame without this flag, wakes it.</param>
     public EnqueueResult TryEnqueue(ReadOnlySpan<byte> packet, bool held = false)
     {
         lock (_gate)
@@ -69,8 +69,8 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     }
 
     /// <summary>
-    /// Whether a bulk frame was refused since the last call, so that its sender should be told to try again. The writer calls this after each write, which has
-    /// made room.
+    /// Whether the latest bulk frame was refused, so that its sender must be notified to try again. Returns true at most once per refusal. The writer calls
+    /// this after each write, because a write frees space.
     /// </summary>
     public bool HasRoomForBulk()
     {

@@ -91,7 +91,7 @@ internal interface ITransportConnection
     /// <summary>Writes the queued frames, on this thread if no other thread is writing.</summary>
     void Flush()
     {
-        // TryHold sends at once by default.
+        // TrySendWithoutFlush sends at once by default.
     }
 
     /// <summary>An object that the upper layer stores with the connection.</summary>
@@ -162,7 +162,7 @@ internal interface ITransport : IAsyncDisposable
     /// </summary>
     void Flush(in NodeEndpoint to)
     {
-        // TryHoldFrame sends at once by default.
+        // TrySendFrameWithoutFlush sends at once by default.
     }
 
     /// <summary>Queues a frame as <see cref="TrySendFrame"/> does, and waits while the queue is full.</summary>

@@ -19,7 +19,7 @@ internal delegate Task<IReadOnlyList<ServiceTarget>> ServiceLookup(string name, 
 /// </summary>
 internal sealed record ServiceTarget(string Host, ushort Port, IReadOnlyList<IPAddress> Addresses);
 
-/// <summary>The exception for a failed lookup. Its message completes the text "the lookup said: …".</summary>
+/// <summary>The exception for a failed lookup. Its message completes the text "the lookup failed: …".</summary>
 internal sealed class LookupException(string problem, Exception? cause = null) : Exception(problem, cause);
 
 /// <summary>Resolves a seed address to all of its endpoints. DNS records can change, so each join attempt resolves the address again.</summary>
@@ -143,7 +143,7 @@ internal sealed class SeedResolver(HostLookup? lookup = null, ServiceLookup? ser
     private static SeedUnresolvableException UnknownService(GossipAddress address, Exception? error) => new(
         $"The service '{address.Host}' of seed '{address}' does not resolve to any node. Check its spelling, and whether DNS has SRV records for it (dig {address.Host} SRV)" + Describe(error), error);
 
-    private static string Describe(Exception? error) => error is null ? "." : $" (the lookup said: {error.Message.TrimEnd('.')}).";
+    private static string Describe(Exception? error) => error is null ? "." : $" (the lookup failed: {error.Message.TrimEnd('.')}).";
 
     private sealed record Target(IReadOnlyList<NodeEndpoint> Endpoints, LookupException? Problem);
 }

@@ -15,7 +15,7 @@ internal sealed class TableState : IRegisterState
     /// </summary>
     public const int SuccessorJump = 1 << 20;
 
-    /// <summary>The key of the row that identifies the separate register for the locks and the store. Users of the table do not see this row.</summary>
+    /// <summary>The key of the row that identifies the separate register for the locks and the key-value store. Users do not see this row.</summary>
     public const string HiddenKey = "gossip.coordination";
 
     public static TableState Empty { get; } = new()

@@ -76,7 +76,7 @@ internal sealed class InMemoryNetwork(int seed = 0)
         node?.BreakAll();
     }
 
-    /// <summary>Gets the node that receives a packet, or null when there is none, the link is cut or the sender was silenced.</summary>
+    /// <summary>Gets the node that receives a packet, or null when there is none, the link is cut or the sender has crashed.</summary>
     public InMemoryTransport? Route(InMemoryTransport from, NodeEndpoint to)
     {
         lock (_gate)

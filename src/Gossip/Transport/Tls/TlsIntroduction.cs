@@ -5,8 +5,8 @@ using Gossip.Primitives;
 namespace Gossip.Transport;
 
 /// <summary>
-/// The exchange that follows the TLS handshake. The dialling side sends its node id. The accepting side answers with its verdict (accepted, or the reason for
-/// refusal) on the dialling side's certificate, and with its own node id. The dialling side then sends its verdict on the accepting side's certificate.
+/// The exchange that follows the TLS handshake. The client (the side that dialled) sends its node id. The server answers with its own node id, and its
+/// verdict on the client's certificate: accepted, or the reason for refusal. The client then sends its verdict on the server's certificate.
 /// docs/wire.md has the format.
 /// </summary>
 internal sealed class TlsIntroduction(SslStream stream, NodeEndpoint remote, NodeId self, TlsVerdict verdict, CertificateCheck check)

@@ -24,7 +24,7 @@ internal enum HttpSegmentKind : byte
     Close = 5,
 }
 
-/// <summary>The body of each request and answer of an HTTP session: a fixed-size header (the head), followed by the payload.</summary>
+/// <summary>The body of each request and answer of an HTTP session: a fixed-size header, followed by the payload.</summary>
 /// <param name="Kind">The kind of the request.</param>
 /// <param name="Session">The session id, which only the client and the server know. It is 0 in a request to open a session.</param>
 /// <param name="Offset">
@@ -68,7 +68,7 @@ internal readonly record struct HttpSegment(HttpSegmentKind Kind, Bits128 Sessio
         return bytes;
     }
 
-    /// <summary>Reads the head, and the number of bytes that follow it.</summary>
+    /// <summary>Reads the header, which includes the length of the payload.</summary>
     public static bool TryReadHead(ReadOnlySpan<byte> bytes, out HttpSegment head, out int length)
     {
         (head, length) = (default, 0);

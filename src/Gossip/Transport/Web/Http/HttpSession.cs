@@ -86,7 +86,7 @@ internal sealed class HttpSession : IByteLink
         _patience.Dispose();
     }
 
-    /// <summary>Answers a request of this session, at once or when there is data for it. Invalid requests are refused and change nothing.</summary>
+    /// <summary>Answers a request of this session, at once or when there is data for it. An invalid request is refused, and moves no offset.</summary>
     public async Task<HttpAnswer> AnswerAsync(HttpSegment request, CancellationToken cancellationToken)
     {
         lock (_gate)

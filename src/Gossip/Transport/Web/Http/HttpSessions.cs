@@ -22,7 +22,7 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
 
     public int Count => _sessions.Count;
 
-    /// <summary>Reads a request and answers it. If the session is unknown, only the fixed-size head of the body is read.</summary>
+    /// <summary>Reads a request and answers it. If the session is unknown, only the fixed-size header of the segment is read.</summary>
     public async Task<HttpAnswer> AnswerAsync(PipeReader body, NodeEndpoint source, CancellationToken cancellationToken)
     {
         HttpSegment request;

@@ -5,6 +5,7 @@ internal static class HttpTiming
 {
     /// <summary>
     /// How long a server holds a request while it has no data to answer with. It is well below 30 seconds, after which some gateways end a request.
+    /// It is also the interval between keep-alives, and the timeout for reading the body of a request.
     /// </summary>
     public static readonly TimeSpan Hold = TimeSpan.FromSeconds(15);
 
