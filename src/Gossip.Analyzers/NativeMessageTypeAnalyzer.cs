@@ -12,7 +12,7 @@ namespace Gossip.Analyzers;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
 {
-    private const string Switch = "build_property.EnableAotAnalyzer"; // true with PublishAot
+    private const string Switch = "build_property.EnableAotAnalyzer"; // PublishAot sets this property to true
 
     private static readonly DiagnosticDescriptor Rule = new(
         "GOSSIP001",

@@ -30,7 +30,7 @@ internal static class GossipRequests
             Method = context.Request.Method,
             Remote = remote,
             Authorization = context.Request.Headers.Authorization,
-            IsForOthers = IsForwarded(context.Request) || context.Request.Headers.ContainsKey(HeaderNames.Origin), // Origin: a cross-site request
+            IsForOthers = IsForwarded(context.Request) || context.Request.Headers.ContainsKey(HeaderNames.Origin), // only browsers send Origin
             ContentLength = context.Request.ContentLength,
             Body = context.Request.BodyReader,
             AcceptWebSocket = context.WebSockets.IsWebSocketRequest ? context.WebSockets.AcceptWebSocketAsync : null,

@@ -42,8 +42,8 @@ public sealed class GossipClusteringOptions : GossipOptions
 
     /// <summary>
     /// How long a silo may fail to reach a majority of the voters (the members that store the membership table) before it ends its own process. The purpose is
-    /// to exit before other silos declare it dead and activate its grains a second time. The silo refuses to start if the value is too large for that, or less
-    /// than 1 s. With Orleans' default probe settings, the maximum is 3 s. Default: null, which means that the silo keeps running.
+    /// to exit before other silos declare it dead and activate its grains a second time. The silo refuses to start if the value is below 1 s, or too large to
+    /// exit in time. With Orleans' default probe settings, the maximum is 3 s. Default: null, which means that the silo keeps running.
     /// </summary>
     public TimeSpan? StopWithoutMajorityAfter { get; set; }
 

@@ -25,6 +25,6 @@ internal static class DashboardPage
     {
         using var stream = typeof(DashboardPage).Assembly.GetManifestResourceStream("dashboard.html")!;
         using var reader = new StreamReader(stream);
-        return reader.ReadToEnd().ReplaceLineEndings("\n"); // as browsers do before they compute the hashes
+        return reader.ReadToEnd().ReplaceLineEndings("\n"); // browsers normalize line endings before they compute the hashes
     }
 }

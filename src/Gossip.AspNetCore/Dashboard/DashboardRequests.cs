@@ -10,8 +10,8 @@ namespace Gossip.AspNetCore;
 internal sealed class DashboardRequests(IServiceProvider services, GossipDashboardOptions options)
 {
     /// <summary>
-    /// A custom header that requests must carry to change anything, as protection against cross-site request forgery. Browsers do not let other sites
-    /// send it without CORS permission.
+    /// A custom header that protects against cross-site request forgery. Every request that changes the cluster must carry it. Browsers do not let other
+    /// sites send it without CORS permission.
     /// </summary>
     private const string OwnHeader = "X-Gossip-Dashboard";
 

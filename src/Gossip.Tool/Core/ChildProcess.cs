@@ -31,7 +31,7 @@ internal static class ChildProcess
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // Either the command does not read its input, or the call was cancelled, in which case EndAsync kills the command.
+            // Either the command does not read its input, or the call was cancelled, in which case WaitForExitOrKillAsync kills the command.
         }
 
         await EndAsync(process, cancellationToken);

@@ -18,7 +18,7 @@ internal sealed class Interrupts : IDisposable
         PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => signal.Cancel = Terminate()),
     ];
 
-    /// <summary>Registers a command that is starting. When the command has finished, call <c>End</c> to dispose the returned source.</summary>
+    /// <summary>Registers a command that is starting. When it has finished, call <c>End</c> instead of disposing the returned source.</summary>
     public CancellationTokenSource Begin(CancellationToken outer = default)
     {
         var source = CancellationTokenSource.CreateLinkedTokenSource(outer);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 namespace Gossip.Tool;
 
 /// <summary>
-/// Starts a gossip node when a verb (a subcommand) first needs one, and stops its nodes when it is disposed. Each verb has a keeper, and the verbs in
+/// Owns the gossip nodes of a verb (a subcommand). It starts them on first use, and stops them when it is disposed. Each verb has a keeper, and the verbs in
 /// <c>gossip shell</c> also share the shell's keeper.
 /// </summary>
 /// <param name="settings">The definitions of the command-line options that configure the node.</param>

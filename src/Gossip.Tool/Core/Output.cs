@@ -56,7 +56,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
         Table(items, columns);
     }
 
-    /// <summary>Writes a table in text mode only. Use it for data that the JSON of an earlier result already contains.</summary>
+    /// <summary>Writes a table in text mode only. Use it if JSON mode has already printed the same data as part of another result.</summary>
     public void Text<T>(IReadOnlyCollection<T> items, params IReadOnlyList<Column<T>> columns)
     {
         if (!isJson)

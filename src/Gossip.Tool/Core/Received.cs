@@ -1,6 +1,6 @@
 namespace Gossip.Tool;
 
-/// <summary>A message or publication that arrived, as it is printed.</summary>
+/// <summary>The output format of a received message or publication.</summary>
 internal sealed record Received(DateTimeOffset Time, string From, int Type, string? Topic, IReadOnlyDictionary<string, string>? Headers, PayloadKind Encoding, object Content)
 {
     public static void Print(Call call, MessageContext context) => call.Output.Line(

@@ -16,8 +16,8 @@ internal sealed class Verb : Command
 
     /// <summary>Creates a command.</summary>
     /// <param name="name">The name.</param>
-    /// <param name="description">What it does, in one line.</param>
-    /// <param name="run">Runs it, and returns the exit code.</param>
+    /// <param name="description">A one-line description for the help.</param>
+    /// <param name="run">Runs the command, and returns the exit code.</param>
     /// <param name="examples">Complete command lines for the help.</param>
     public Verb(string name, string description, Func<Call, Task<int>> run, params IReadOnlyList<string> examples)
         : base(name, description)

@@ -9,10 +9,10 @@ namespace Gossip.Tool;
 /// <summary>Diagnoses why a cluster does not form. It contacts only the configured seeds and the members that they report.</summary>
 internal static class DoctorVerb
 {
-    /// <summary>The largest accepted difference between two clocks. Synchronised clocks differ by less.</summary>
+    /// <summary>The largest clock difference that is not reported as a problem. Synchronised clocks differ by less.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(1);
 
-    /// <summary>How recent a failed probe must be to count.</summary>
+    /// <summary>The age after which a failed probe is ignored.</summary>
     private static readonly TimeSpan ProbeAge = TimeSpan.FromMinutes(5);
 
     /// <summary>The number of timed-out UDP probes that still counts as normal, because any network loses a few datagrams.</summary>

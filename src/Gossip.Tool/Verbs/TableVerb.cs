@@ -95,7 +95,7 @@ internal static class TableVerb
         async Task<int> RunAsync(Call call)
         {
             // Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a
-            // voter. A client is enough to list the copies.
+            // voter. Without --yes, the copies are only listed, which a client can do.
             var node = call.Get(isDecided)
                 ? await call.OwnNodes.StartMemberAsync(static options => options.Table!.Votes = true, static _ => { }, call.Token)
                 : await call.JoinForTableAsync();
@@ -125,7 +125,8 @@ internal static class TableVerb
     }
 
     /// <summary>
-    /// Makes one call that uses locks. Until a node has made such a call, it cannot recover the locks and the store, or list their copies.
+    /// Lists the locks once, so that the node discovers the voters of the locks and the store. The node cannot run a recovery or list the
+    /// surviving copies before that.
     /// </summary>
     private static async Task UseCoordinationAsync(Call call, GossipNode node)
     {

@@ -119,8 +119,8 @@ internal sealed class SiloClusteringValidator(
         FormattableString.Invariant($"{nameof(GossipOptions.BindAddress)} '{bind}' has the port of Orleans' {option}, {port}: choose a different port, such as {GossipAddress.DefaultPort}.");
 
     /// <summary>
-    /// Gets the port of a bind address, or 0 for any free port. <see cref="GossipAddress"/> cannot parse every bind address: it rejects those that a node
-    /// cannot connect to, such as 0.0.0.0.
+    /// Gets the port of a bind address, or 0 for any free port. Falls back to <see cref="IPEndPoint"/>, because <see cref="GossipAddress"/> rejects
+    /// addresses that a node cannot connect to, such as 0.0.0.0.
     /// </summary>
     private static int PortOf(string bind) =>
         bind.EndsWith(":0", StringComparison.Ordinal) ? 0

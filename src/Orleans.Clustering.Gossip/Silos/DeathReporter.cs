@@ -49,7 +49,8 @@ internal sealed partial class DeathReporter(
             for (var pause = DelayPerPair; IsOpen(); pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
             {
                 // Report an unresponsive silo only while a majority is reachable. Otherwise Orleans would hold the report until it can
-                // write the table again, and could then declare a silo dead that was only cut off.
+                // write the table again, and could then declare a silo dead that was only cut off. After one failed read, this call
+                // reports the silo only if its ports refuse connections.
                 reportsSilence = reportsSilence && await silo.HasMajorityAsync(AnswerTime, Stopping).ConfigureAwait(false);
                 if (await DeathProof.ExistsAsync(endpoints, Stopping).ConfigureAwait(false))
                 {
@@ -107,7 +108,7 @@ internal sealed partial class DeathReporter(
         silo.Node.View.Present.Count(member => member.Instance != lost.Instance && SiloTags.SiloOf(member) is { } other && silo.Silo is not null && other.CompareTo(silo.Silo) < 0);
 
     /// <summary>
-    /// Whether gossip still considers the member suspected or dead, as it did when the report began. A member that recovers raises its incarnation
+    /// Whether the member still has the gossip state (suspected or dead) that it had when the report began. A member that recovers raises its incarnation
     /// number, which ends the report. If the member has restarted (a new generation), its old silo still counts as dead, unless the new generation publishes
     /// the same silo address. A member that gossip has forgotten counts as dead, too.
     /// </summary>

@@ -10,8 +10,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class DeathVotes(SiloNode silo, GossipMembershipTable table, IOptions<ClusterMembershipOptions> options)
 {
     /// <summary>
-    /// Adds this silo's vote unless it is already recorded. If it would be the deciding vote, does not write it, but asks Orleans to declare the other silo
-    /// dead.
+    /// Adds this silo's vote unless it is already recorded. If the vote would be the deciding one, asks Orleans to declare the other silo dead instead.
     /// </summary>
     public async Task AddAsync(IClusterMembershipService orleans, SiloAddress dead, CancellationToken cancellationToken)
     {
@@ -37,8 +36,8 @@ internal sealed class DeathVotes(SiloNode silo, GossipMembershipTable table, IOp
             }
             else
             {
-                // This is never the deciding vote, which TryKill casts above. A row with enough votes but without the status Dead would make the silo that
-                // finds it stop itself.
+                // The deciding vote must go through TryKill above. A silo stops itself if it finds a row that has enough votes but whose status is not
+                // Dead.
                 entry.SuspectTimes = [.. votes, Tuple.Create(silo.Silo!, now)];
                 isDone = await table.UpdateRowAsync(entry, etag, read.Version.Next(), cancellationToken).ConfigureAwait(false);
             }

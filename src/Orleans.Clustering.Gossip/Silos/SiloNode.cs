@@ -15,8 +15,8 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthCheckParticipant
 {
     /// <summary>
-    /// The lifecycle stage of the node, which is also that of Orleans' listeners. This stage starts before the silo needs the table. Stages stop in reverse
-    /// order, so this one stops after the next higher stage, in which the silo last writes to the table.
+    /// The lifecycle stage of the node, which is also that of Orleans' listeners. This stage starts before the silo needs the table. The silo's last write to
+    /// the table happens while the next higher stage stops. Stages stop in reverse order, so the node is still running then.
     /// </summary>
     private const int Stage = ServiceLifecycleStage.RuntimeInitialize - 1;
 

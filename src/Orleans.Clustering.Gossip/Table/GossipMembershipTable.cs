@@ -6,11 +6,11 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Implements Orleans' membership table on top of the gossip cluster's replicated table. It never guesses. A write returns false only if it lost to
+/// Implements Orleans' membership table on top of the gossip cluster's replicated table. A write returns false only if it conflicts with
 /// another write, and throws if its outcome is unknown. A read throws if the table is unavailable, rather than returning stale or no rows. These rules are
 /// relaxed only for a silo that is shutting down: see <see cref="ShutdownFallback"/>.
 /// </summary>
-/// <remarks>Each method has two forms: one without a cancellation token, and one with it, as later versions of Orleans define it.</remarks>
+/// <remarks>Each interface method forwards to a variant that takes a cancellation token. Later versions of Orleans define those variants.</remarks>
 internal sealed partial class GossipMembershipTable(
     SiloNode silo, IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IOptions<ClusterMembershipOptions> membership, ILogger<GossipMembershipTable> logger) : IMembershipTable
 {
@@ -129,8 +129,8 @@ internal sealed partial class GossipMembershipTable(
     }
 
     /// <summary>
-    /// Updates a row, even that of a dead silo. The underlying table marks such a row as terminal, and refuses to revive it. This method works around that,
-    /// because <see cref="IMembershipTable.UpdateRow"/> may fail only for an outdated etag or a missing row.
+    /// Updates a row, even that of a dead silo. The underlying table marks such a row as terminal, and refuses to clear the mark. The update must still
+    /// succeed, because <see cref="IMembershipTable.UpdateRow"/> may fail only for an outdated etag or a missing row.
     /// </summary>
     private async Task<bool> ReplaceAsync(string key, byte[] row, string etag, global::Gossip.TableVersion version, bool isDead, CancellationToken cancellationToken)
     {

@@ -12,7 +12,7 @@ internal sealed class JoinTurn
     private IAsyncDisposable? _turn;
     private volatile bool _isJoining = true;
 
-    /// <summary>Takes a turn before a read that a write will be based on.</summary>
+    /// <summary>Waits for a turn if the silo is still joining. Call it before reading the table.</summary>
     public async ValueTask TakeAsync(ITableClient table, CancellationToken cancellationToken)
     {
         if (_isJoining)

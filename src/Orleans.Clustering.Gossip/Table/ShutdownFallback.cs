@@ -16,8 +16,8 @@ namespace Orleans.Clustering.Gossip;
 /// </para>
 /// <para>
 /// A skipped write returns true, because Orleans deactivates the grains only after the status is written, and would retry a failed write for minutes. Other
-/// silos never learn of a skipped write: Orleans' own broadcast of it is switched off, and it creates no table version that they would wait for. Silos that
-/// start later treat this silo as crashed.
+/// silos never learn of a skipped write, because this class switches off Orleans' broadcast of it. Nor does the write create a table version that they would
+/// wait for. Silos that start later treat this silo as crashed.
 /// </para>
 /// </remarks>
 internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipOptions orleans, ILogger logger)
