@@ -12,7 +12,7 @@ namespace Gossip.Analyzers;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
 {
-    private const string Switch = "build_property.EnableAotAnalyzer"; // PublishAot sets this property to true
+    private const string AotAnalyzerProperty = "build_property.EnableAotAnalyzer"; // PublishAot sets this property to true
 
     private static readonly DiagnosticDescriptor Rule = new(
         "GOSSIP001",
@@ -30,8 +30,8 @@ internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.RegisterCompilationStartAction(static start =>
         {
-            if (start.Options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(Switch, out var isNative)
-                && isNative.Equals("true", StringComparison.OrdinalIgnoreCase)
+            if (start.Options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(AotAnalyzerProperty, out var aotSetting)
+                && aotSetting.Equals("true", StringComparison.OrdinalIgnoreCase)
                 && start.Compilation.GetTypeByMetadataName("Gossip.MessageTypeRegistry") is { } registry)
             {
                 start.RegisterOperationAction(operation => Check(operation, registry), OperationKind.Invocation);
@@ -65,11 +65,11 @@ internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
             return type;
         }
 
-        return PartsOf(type).Select(part => FindAnnotated(part, seen)).FirstOrDefault(static found => found is not null);
+        return GetReferencedTypes(type).Select(referenced => FindAnnotated(referenced, seen)).FirstOrDefault(static found => found is not null);
     }
 
     /// <summary>Gets the types that a type refers to: its member types, element type, type arguments, base type and declared derived types.</summary>
-    private static IEnumerable<ITypeSymbol> PartsOf(ITypeSymbol type)
+    private static IEnumerable<ITypeSymbol> GetReferencedTypes(ITypeSymbol type)
     {
         if (type is IArrayTypeSymbol array)
         {
@@ -88,7 +88,7 @@ internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
 
         // The members come from the generic definition. Otherwise the search would never end for a Node<T> with a member of type Node<List<T>>.
         return named.TypeArguments
-            .Concat(named.BaseType is { } inherited ? [inherited] : [])
+            .Concat(named.BaseType is { } baseType ? [baseType] : [])
             .Concat(DerivedTypes(named))
             .Concat(named.OriginalDefinition.GetMembers().Where(static member => !member.IsStatic && !IsIgnored(member)).Select(TypeOf).OfType<ITypeSymbol>());
     }

@@ -28,7 +28,7 @@ public static class GossipDashboardEndpointRouteBuilderExtensions
         configure?.Invoke(options);
         var dashboard = new DashboardRequests(endpoints.ServiceProvider, options);
         var group = endpoints.MapGroup(pattern);
-        group.MapGet("", DashboardRequests.ShowAsync);
+        group.MapGet("", DashboardRequests.ServePageAsync);
         group.MapGet("/events", dashboard.StreamAsync).WithMetadata(new DisableRequestTimeoutAttribute());
         if (options.AllowChanges)
         {

@@ -11,10 +11,10 @@ internal static class GossipRequests
     /// Headers that proxies add, and that nodes and browsers never send. X-Original-For is included because the application's forwarded-headers
     /// middleware replaces X-Forwarded-For with it.
     /// </summary>
-    private static readonly string[] HeadersOfProxies = ["Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Original-For", "X-Real-IP", HeaderNames.Via];
+    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Original-For", "X-Real-IP", HeaderNames.Via];
 
     /// <summary>Whether a proxy forwarded the request. If so, the real sender may be on another machine even if the connection is local.</summary>
-    public static bool IsForwarded(HttpRequest request) => HeadersOfProxies.Any(request.Headers.ContainsKey);
+    public static bool IsForwarded(HttpRequest request) => ProxyHeaders.Any(request.Headers.ContainsKey);
 
     public static async Task HandleAsync(GossipWebEndpoint endpoint, HttpContext context)
     {
@@ -30,25 +30,25 @@ internal static class GossipRequests
             Method = context.Request.Method,
             Remote = remote,
             Authorization = context.Request.Headers.Authorization,
-            IsForOthers = IsForwarded(context.Request) || context.Request.Headers.ContainsKey(HeaderNames.Origin), // only browsers send Origin
+            IsForwardedOrFromBrowser = IsForwarded(context.Request) || context.Request.Headers.ContainsKey(HeaderNames.Origin), // only browsers send Origin
             ContentLength = context.Request.ContentLength,
             Body = context.Request.BodyReader,
             AcceptWebSocket = context.WebSockets.IsWebSocketRequest ? context.WebSockets.AcceptWebSocketAsync : null,
         };
-        if (await endpoint.AnswerAsync(request, context.RequestAborted).ConfigureAwait(false) is not { } answer)
+        if (await endpoint.AnswerAsync(request, context.RequestAborted).ConfigureAwait(false) is not { } response)
         {
             return;
         }
 
-        context.Response.StatusCode = (int)answer.Status;
-        foreach (var (name, value) in answer.Headers)
+        context.Response.StatusCode = (int)response.Status;
+        foreach (var (name, value) in response.Headers)
         {
             context.Response.Headers[name] = value;
         }
 
-        context.Response.ContentLength = answer.Body.Length;
+        context.Response.ContentLength = response.Body.Length;
 
         // The write needs no cancellation token, because it ends when the client disconnects.
-        await context.Response.Body.WriteAsync(answer.Body, CancellationToken.None).ConfigureAwait(false);
+        await context.Response.Body.WriteAsync(response.Body, CancellationToken.None).ConfigureAwait(false);
     }
 }

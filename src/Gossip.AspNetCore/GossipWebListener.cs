@@ -20,7 +20,7 @@ internal sealed class GossipWebListener(GossipNode node, IOptions<GossipWebListe
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
-        var (url, path) = Place(options.Value.Url, new GossipWebEndpoint(node).Address);
+        var (url, path) = GetListenUrlAndPath(options.Value.Url, new GossipWebEndpoint(node).Address);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseUrls(url).UseKestrel(kestrel =>
         {
@@ -54,21 +54,21 @@ internal sealed class GossipWebListener(GossipNode node, IOptions<GossipWebListe
     /// <see cref="WebOptions.Address"/>.
     /// </summary>
     /// <exception cref="GossipOptionsException">Neither option is set, or <see cref="GossipWebListenerOptions.Url"/> is not a valid URL.</exception>
-    internal static (string Url, string Path) Place(string? listen, Uri? reached)
+    internal static (string Url, string Path) GetListenUrlAndPath(string? listenUrl, Uri? advertisedUrl)
     {
-        var url = listen is null ? reached
-            : Uri.TryCreate(listen, UriKind.Absolute, out var said) && said is { Scheme: "ws" or "wss" or "http" or "https", Port: not 0, UserInfo: "", Query: "", Fragment: "" } ? said
+        var url = listenUrl is null ? advertisedUrl
+            : Uri.TryCreate(listenUrl, UriKind.Absolute, out var parsed) && parsed is { Scheme: "ws" or "wss" or "http" or "https", Port: not 0, UserInfo: "", Query: "", Fragment: "" } ? parsed
             : null;
         if (url is null)
         {
-            throw new GossipOptionsException([listen is null
+            throw new GossipOptionsException([listenUrl is null
                 ? "AddGossipWebListener needs the URL at which other nodes reach this one. Set Web.Address, for example to https://node-1.example/gossip."
-                : $"{GossipWebListenerOptions.SectionName}:{nameof(GossipWebListenerOptions.Url)}: '{listen}' is not valid. Specify the scheme, host, port and path, for example http://0.0.0.0:8080/gossip."]);
+                : $"{GossipWebListenerOptions.SectionName}:{nameof(GossipWebListenerOptions.Url)}: '{listenUrl}' is not valid. Specify the scheme, host, port and path, for example http://0.0.0.0:8080/gossip."]);
         }
 
         // Without an explicit Url, listen on all addresses unless the host is loopback. This machine may not be able to resolve the name
         // that other nodes use for it.
-        var host = listen is not null || url.IsLoopback ? url.Host : "*";
+        var host = listenUrl is not null || url.IsLoopback ? url.Host : "*";
         return (string.Create(CultureInfo.InvariantCulture, $"{(url.Scheme is "wss" or "https" ? "https" : "http")}://{host}:{url.Port}"), url.AbsolutePath);
     }
 

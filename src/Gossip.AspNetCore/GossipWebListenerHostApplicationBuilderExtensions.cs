@@ -10,7 +10,7 @@ namespace Microsoft.Extensions.Hosting;
 public static class GossipWebListenerHostApplicationBuilderExtensions
 {
     /// <summary>The listener's configuration section in Orleans silos and clients, next to their other gossip options.</summary>
-    private const string SectionOfSilos = "Orleans:Clustering:Listener";
+    private const string OrleansSectionName = "Orleans:Clustering:Listener";
 
     /// <summary>
     /// Adds a web server through which other nodes reach this application's gossip node over WebSocket and HTTP. By default, it listens on the port
@@ -30,7 +30,7 @@ public static class GossipWebListenerHostApplicationBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddOptions<GossipWebListenerOptions>()
             .Bind(builder.Configuration.GetSection(GossipWebListenerOptions.SectionName))
-            .Bind(builder.Configuration.GetSection(SectionOfSilos))
+            .Bind(builder.Configuration.GetSection(OrleansSectionName))
             .Configure(configure ?? (static _ => { }));
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, GossipWebListener>());
         return builder;

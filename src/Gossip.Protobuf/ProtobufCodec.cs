@@ -12,7 +12,7 @@ namespace Gossip;
 /// </summary>
 public sealed class ProtobufCodec : IMessageCodec
 {
-    private readonly ConcurrentDictionary<Type, Func<IMessage>> _makers = new();
+    private readonly ConcurrentDictionary<Type, Func<IMessage>> _factories = new();
 
     private ProtobufCodec()
     {
@@ -30,7 +30,7 @@ public sealed class ProtobufCodec : IMessageCodec
     /// <summary>Adds a type that the codec can read. <see cref="ProtobufMessageTypes.RegisterProtobuf{T}"/> calls it.</summary>
     /// <typeparam name="T">The type of the message.</typeparam>
     public void Add<T>()
-        where T : class, IMessage<T>, new() => _makers[typeof(T)] = static () => new T();
+        where T : class, IMessage<T>, new() => _factories[typeof(T)] = static () => new T();
 
     /// <inheritdoc/>
     [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "The parser of each generated type calls its constructor, so trimming keeps it.")]
@@ -38,10 +38,10 @@ public sealed class ProtobufCodec : IMessageCodec
     {
         if (!typeof(IMessage).IsAssignableFrom(typeof(T)) || typeof(T).IsInterface)
         {
-            throw NoMessage<T>();
+            throw NotProtobufError<T>();
         }
 
-        _makers.TryAdd(typeof(T), static () => (IMessage)Activator.CreateInstance<T>()!);
+        _factories.TryAdd(typeof(T), static () => (IMessage)Activator.CreateInstance<T>()!);
     }
 
     /// <inheritdoc/>
@@ -49,22 +49,22 @@ public sealed class ProtobufCodec : IMessageCodec
     {
         if (value is not IMessage message)
         {
-            throw NoMessage<T>();
+            throw NotProtobufError<T>();
         }
 
-        DemandRequiredFields<T>(message);
+        EnsureRequiredFields<T>(message);
         message.WriteTo(output);
     }
 
     /// <inheritdoc/>
     public T Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract)
     {
-        if (!_makers.TryGetValue(typeof(T), out var make))
+        if (!_factories.TryGetValue(typeof(T), out var factory))
         {
             throw new PayloadException($"{typeof(T)} is unknown to ProtobufCodec. Register it with RegisterProtobuf.");
         }
 
-        var message = make();
+        var message = factory();
         try
         {
             message.MergeFrom(new ReadOnlySequence<byte>(encoded));
@@ -74,7 +74,7 @@ public sealed class ProtobufCodec : IMessageCodec
             throw new PayloadException($"The payload does not fit {typeof(T)}: {e.Message}", e);
         }
 
-        DemandRequiredFields<T>(message);
+        EnsureRequiredFields<T>(message);
         return (T)message;
     }
 
@@ -82,7 +82,7 @@ public sealed class ProtobufCodec : IMessageCodec
     /// Throws if a required field is missing. Google.Protobuf for .NET does not check this when it writes or reads, but the libraries for most other
     /// languages do.
     /// </summary>
-    private static void DemandRequiredFields<T>(IMessage message)
+    private static void EnsureRequiredFields<T>(IMessage message)
     {
         if (!HasRequiredFields(message))
         {
@@ -102,5 +102,5 @@ public sealed class ProtobufCodec : IMessageCodec
         }
     }
 
-    private static PayloadException NoMessage<T>() => new($"{typeof(T)} is not a Protocol Buffers message. Register it with another codec.");
+    private static PayloadException NotProtobufError<T>() => new($"{typeof(T)} is not a Protocol Buffers message. Register it with another codec.");
 }

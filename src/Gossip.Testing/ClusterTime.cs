@@ -10,13 +10,13 @@ namespace Gossip.Testing;
 internal sealed class ClusterTime : IAsyncDisposable
 {
     /// <summary>The interval between two steps while the clock follows real time.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RealTimeStepInterval = TimeSpan.FromMilliseconds(5);
 
     /// <summary>The largest step while nodes may still have unfinished work. It is far below the protocol's timeouts.</summary>
-    private static readonly TimeSpan CarefulStep = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MaxBusyStep = TimeSpan.FromMilliseconds(25);
 
     /// <summary>The largest step while the nodes are known to be idle. The caller's condition is checked again after each step.</summary>
-    private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxIdleStep = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// How long to wait, in real time, when the nodes look idle but the thread pool is busy. The pool's work may belong to the nodes or to unrelated
@@ -28,48 +28,48 @@ internal sealed class ClusterTime : IAsyncDisposable
     /// The longest wait, in real time, for packets in flight and busy nodes. The wait is limited because a blocked handler may itself be waiting for
     /// the clock.
     /// </summary>
-    private static readonly TimeSpan LongestStop = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxIdleWait = TimeSpan.FromMilliseconds(100);
 
     private readonly VirtualClock _clock = new();
     private readonly InMemoryNetwork _network;
     private readonly IEnumerable<GossipNode> _nodes;
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _pacing;
-    private int _fast;
+    private readonly Task _realTimeLoop;
+    private int _fastForwardCount;
 
     public ClusterTime(InMemoryNetwork network, IEnumerable<GossipNode> nodes)
     {
         (_network, _nodes) = (network, nodes);
-        _pacing = Task.Run(PaceAsync);
+        _realTimeLoop = Task.Run(FollowRealTimeAsync);
     }
 
     public TimeProvider Clock => _clock;
 
     /// <summary>Fast-forwards the clock, as quickly as the nodes can keep up.</summary>
     /// <remarks>The loop runs on a dedicated thread, so that an idle thread pool means that the nodes are idle.</remarks>
-    /// <param name="most">The maximum amount of virtual time to advance.</param>
+    /// <param name="maxDuration">The maximum amount of virtual time to advance.</param>
     /// <param name="until">A condition that ends the run early. It is checked before each step, after waiting for the nodes to become idle.</param>
     /// <param name="cancellationToken">Cancels the run.</param>
     /// <returns>Whether <paramref name="until"/> returned true.</returns>
-    public Task<bool> RunAsync(TimeSpan most, Func<bool> until, CancellationToken cancellationToken) =>
-        Task.Factory.StartNew(() => Run(most, until, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task<bool> RunAsync(TimeSpan maxDuration, Func<bool> until, CancellationToken cancellationToken) =>
+        Task.Factory.StartNew(() => Run(maxDuration, until, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await _pacing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _realTimeLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
     }
 
-    private bool Run(TimeSpan most, Func<bool> until, CancellationToken cancellationToken)
+    private bool Run(TimeSpan maxDuration, Func<bool> until, CancellationToken cancellationToken)
     {
-        var end = most == Timeout.InfiniteTimeSpan ? long.MaxValue : _clock.GetTimestamp() + most.Ticks;
-        Interlocked.Increment(ref _fast);
+        var end = maxDuration == Timeout.InfiniteTimeSpan ? long.MaxValue : _clock.GetTimestamp() + maxDuration.Ticks;
+        Interlocked.Increment(ref _fastForwardCount);
         try
         {
             while (true)
             {
-                var isCertain = WaitUntilQuiet(cancellationToken);
+                var isIdle = WaitUntilIdle(cancellationToken);
                 if (until())
                 {
                     return true;
@@ -81,31 +81,31 @@ internal sealed class ClusterTime : IAsyncDisposable
                     return false;
                 }
 
-                _clock.MoveTo(Math.Min(end, now + (isCertain ? LongestStep : CarefulStep).Ticks));
+                _clock.MoveTo(Math.Min(end, now + (isIdle ? MaxIdleStep : MaxBusyStep).Ticks));
             }
         }
         finally
         {
-            Interlocked.Decrement(ref _fast);
+            Interlocked.Decrement(ref _fastForwardCount);
         }
     }
 
     /// <summary>Waits until the nodes have nothing left to do at the current virtual time.</summary>
     /// <returns>True if the nodes are known to be idle; false if the wait timed out.</returns>
-    private bool WaitUntilQuiet(CancellationToken cancellationToken)
+    private bool WaitUntilIdle(CancellationToken cancellationToken)
     {
         var started = TimeProvider.System.GetTimestamp();
         var spin = default(SpinWait);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var isQuiet = _network.InFlight == 0 && _clock.Running == 0 && !_nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
-            if (isQuiet && IsPoolIdle())
+            var nodesLookIdle = _network.InFlight == 0 && _clock.PendingCallbacks == 0 && !_nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
+            if (nodesLookIdle && IsPoolIdle())
             {
                 return true;
             }
 
-            if (TimeProvider.System.GetElapsedTime(started) > (isQuiet ? GracePeriod : LongestStop))
+            if (TimeProvider.System.GetElapsedTime(started) > (nodesLookIdle ? GracePeriod : MaxIdleWait))
             {
                 return false;
             }
@@ -116,25 +116,25 @@ internal sealed class ClusterTime : IAsyncDisposable
 
     private static bool IsPoolIdle()
     {
-        ThreadPool.GetMaxThreads(out var most, out _);
+        ThreadPool.GetMaxThreads(out var maxThreads, out _);
         ThreadPool.GetAvailableThreads(out var available, out _);
-        return ThreadPool.PendingWorkItemCount == 0 && available == most;
+        return ThreadPool.PendingWorkItemCount == 0 && available == maxThreads;
     }
 
-    private async Task PaceAsync()
+    private async Task FollowRealTimeAsync()
     {
-        using var timer = new PeriodicTimer(Pace, TimeProvider.System);
+        using var timer = new PeriodicTimer(RealTimeStepInterval, TimeProvider.System);
         var last = TimeProvider.System.GetTimestamp();
         while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))
         {
             var now = TimeProvider.System.GetTimestamp();
 
             // The step is capped, so that the clock does not jump after the process was suspended.
-            var passed = Math.Min(TimeProvider.System.GetElapsedTime(last, now).Ticks, CarefulStep.Ticks);
+            var elapsedTicks = Math.Min(TimeProvider.System.GetElapsedTime(last, now).Ticks, MaxBusyStep.Ticks);
             last = now;
-            if (Volatile.Read(ref _fast) == 0)
+            if (Volatile.Read(ref _fastForwardCount) == 0)
             {
-                var end = _clock.GetTimestamp() + passed;
+                var end = _clock.GetTimestamp() + elapsedTicks;
                 while (_clock.GetTimestamp() < end)
                 {
                     _clock.MoveTo(end);

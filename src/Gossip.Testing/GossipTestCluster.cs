@@ -22,26 +22,26 @@ namespace Gossip.Testing;
 public sealed class GossipTestCluster : IAsyncDisposable
 {
     /// <summary>The default time limit of <see cref="UntilAsync"/>, in virtual time.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(10);
 
-    private static int _count;
+    private static int _clusterCount;
 
     private readonly InMemoryNetwork _network = new();
     private readonly ClusterTime _time;
     private readonly Action<GossipOptions>? _configure;
     private readonly ILoggerFactory? _loggerFactory;
     private readonly ConcurrentDictionary<string, GossipNode> _nodes = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, NodeEndpoint> _places = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, NodeEndpoint> _endpoints = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, NodeId> _ids = new(StringComparer.Ordinal);
-    private readonly string[] _first;
+    private readonly string[] _initialNames;
 
     // Node ids depend on the cluster name. A unique name keeps the ids, and thus the metrics, of different test clusters apart.
-    private readonly string _name = string.Create(CultureInfo.InvariantCulture, $"test-{Interlocked.Increment(ref _count)}");
-    private int _lastPlace;
+    private readonly string _name = string.Create(CultureInfo.InvariantCulture, $"test-{Interlocked.Increment(ref _clusterCount)}");
+    private int _lastAddressNumber;
 
     private GossipTestCluster(string[] names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory)
     {
-        (_first, _configure, _loggerFactory) = (names, configure, loggerFactory);
+        (_initialNames, _configure, _loggerFactory) = (names, configure, loggerFactory);
         _time = new ClusterTime(_network, _nodes.Select(static pair => pair.Value));
     }
 
@@ -70,13 +70,13 @@ public sealed class GossipTestCluster : IAsyncDisposable
     /// <summary>Gets a running node.</summary>
     /// <param name="name">The name of the node.</param>
     /// <exception cref="ArgumentException">No node with this name is running.</exception>
-    public GossipNode this[string name] => _nodes.TryGetValue(name, out var node) ? node : throw Unknown(name);
+    public GossipNode this[string name] => _nodes.TryGetValue(name, out var node) ? node : throw UnknownNodeError(name);
 
     /// <summary>Gets the identity of a node, even after it has been killed or stopped.</summary>
     /// <param name="name">The name of the node.</param>
     /// <returns>The identity.</returns>
     /// <exception cref="ArgumentException">The cluster never had a node with this name.</exception>
-    public NodeId IdOf(string name) => _ids.TryGetValue(name, out var id) ? id : throw Unknown(name);
+    public NodeId IdOf(string name) => _ids.TryGetValue(name, out var id) ? id : throw UnknownNodeError(name);
 
     /// <summary>Starts a cluster, and waits until its nodes know each other and the cluster's table is available.</summary>
     /// <param name="names">The names of the initial nodes.</param>
@@ -101,13 +101,13 @@ public sealed class GossipTestCluster : IAsyncDisposable
         var cluster = new GossipTestCluster([.. names], configure, loggerFactory);
         try
         {
-            foreach (var name in cluster._first)
+            foreach (var name in cluster._initialNames)
             {
-                cluster.Place(name);
+                cluster.AssignEndpoint(name);
             }
 
-            await cluster.RunAsync(Task.WhenAll(cluster._first.Select(name => cluster.StartNodeAsync(name, null, cancellationToken))), cancellationToken).ConfigureAwait(false);
-            await cluster.FormAsync(cancellationToken).ConfigureAwait(false);
+            await cluster.RunAsync(Task.WhenAll(cluster._initialNames.Select(name => cluster.StartNodeAsync(name, null, cancellationToken))), cancellationToken).ConfigureAwait(false);
+            await cluster.WaitUntilReadyAsync(cancellationToken).ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -130,13 +130,13 @@ public sealed class GossipTestCluster : IAsyncDisposable
     /// <exception cref="ArgumentException">The name is empty, or a node with this name is already running.</exception>
     public Task<GossipNode> AddAsync(string name, Action<GossipOptions>? configure = null, CancellationToken cancellationToken = default)
     {
-        if (!_places.ContainsKey(name))
+        if (!_endpoints.ContainsKey(name))
         {
-            Place(name);
+            AssignEndpoint(name);
         }
         else if (_nodes.ContainsKey(name))
         {
-            throw Taken(name);
+            throw DuplicateNodeError(name);
         }
 
         return RunAsync(StartNodeAsync(name, configure, cancellationToken), cancellationToken);
@@ -149,7 +149,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
     public Task KillAsync(string name)
     {
         var node = Remove(name);
-        _network.Silence(_places[name]);
+        _network.SimulateCrash(_endpoints[name]);
         return RunAsync(node.StopAsync(new CancellationToken(canceled: true)));
     }
 
@@ -168,7 +168,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
     /// <param name="one">The name of a node.</param>
     /// <param name="other">The name of the other one.</param>
     /// <exception cref="ArgumentException">The cluster never had a node with one of the names.</exception>
-    public void Cut(string one, string other) => _network.Cut(PlaceOf(one), PlaceOf(other));
+    public void Cut(string one, string other) => _network.Cut(EndpointOf(one), EndpointOf(other));
 
     /// <summary>
     /// Partitions the network between the given nodes and all others until <see cref="Heal"/> is called. Nodes that are added later can reach both
@@ -179,12 +179,12 @@ public sealed class GossipTestCluster : IAsyncDisposable
     public void Cut(IEnumerable<string> names)
     {
         ArgumentNullException.ThrowIfNull(names);
-        var side = names.Select(PlaceOf).ToHashSet();
-        foreach (var place in _places.Values.Where(place => !side.Contains(place)))
+        var side = names.Select(EndpointOf).ToHashSet();
+        foreach (var endpoint in _endpoints.Values.Where(endpoint => !side.Contains(endpoint)))
         {
             foreach (var inside in side)
             {
-                _network.Cut(inside, place);
+                _network.Cut(inside, endpoint);
             }
         }
     }
@@ -212,10 +212,10 @@ public sealed class GossipTestCluster : IAsyncDisposable
     public async Task UntilAsync(Func<bool> condition, TimeSpan? within = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        var most = within ?? Patience;
-        if (!await _time.RunAsync(most, condition, cancellationToken).ConfigureAwait(false))
+        var timeout = within ?? DefaultTimeout;
+        if (!await _time.RunAsync(timeout, condition, cancellationToken).ConfigureAwait(false))
         {
-            throw new TimeoutException(string.Create(CultureInfo.InvariantCulture, $"The condition was not true within {most.TotalSeconds:0.#} s of the cluster's time. {Describe()}"));
+            throw new TimeoutException(string.Create(CultureInfo.InvariantCulture, $"The condition was not true within {timeout.TotalSeconds:0.#} s of the cluster's time. {Describe()}"));
         }
     }
 
@@ -245,9 +245,9 @@ public sealed class GossipTestCluster : IAsyncDisposable
     /// <returns>A task that completes when all nodes and the clock have stopped.</returns>
     public async ValueTask DisposeAsync()
     {
-        foreach (var place in _places.Values)
+        foreach (var endpoint in _endpoints.Values)
         {
-            _network.Silence(place);
+            _network.SimulateCrash(endpoint);
         }
 
         await RunAsync(Task.WhenAll(_nodes.Values.Select(static node => node.StopAsync(new CancellationToken(canceled: true))))).ConfigureAwait(false);
@@ -255,7 +255,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
         await _time.DisposeAsync().ConfigureAwait(false);
     }
 
-    private static ArgumentException Taken(string name) => new($"The cluster already has a node '{name}'. Choose another name, or call KillAsync or StopAsync first.", nameof(name));
+    private static ArgumentException DuplicateNodeError(string name) => new($"The cluster already has a node '{name}'. Choose another name, or call KillAsync or StopAsync first.", nameof(name));
 
     private async Task<GossipNode> StartNodeAsync(string name, Action<GossipOptions>? configure, CancellationToken cancellationToken)
     {
@@ -264,13 +264,13 @@ public sealed class GossipTestCluster : IAsyncDisposable
             ClusterName = _name,
             NodeId = name,
             Network = _network,
-            BindAddress = _places[name].ToString(),
+            BindAddress = _endpoints[name].ToString(),
             AllowPlaintext = true,
             Table = new TableOptions(),
         };
-        foreach (var first in _first.Take(Configuration.MaxBootstrapNodes)) // the seeds create the first table, so their number is limited
+        foreach (var seedName in _initialNames.Take(Configuration.MaxBootstrapNodes)) // the seeds create the first table, so their number is limited
         {
-            options.Seeds.Add(_places[first].ToString());
+            options.Seeds.Add(_endpoints[seedName].ToString());
         }
 
         _configure?.Invoke(options);
@@ -278,7 +278,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
         var node = GossipNode.Create(options, _loggerFactory, Time);
         if (!_nodes.TryAdd(name, node))
         {
-            throw Taken(name);
+            throw DuplicateNodeError(name);
         }
 
         try
@@ -295,18 +295,18 @@ public sealed class GossipTestCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until all nodes know each other and the table has a majority.</summary>
-    private async Task FormAsync(CancellationToken cancellationToken)
+    private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         await UntilAsync(() => _nodes.Values.All(node => _nodes.Values.All(other => node.View.Find(other.Id)?.State == MemberState.Alive)), null, cancellationToken).ConfigureAwait(false);
-        var hosts = _nodes.Values.Where(static node => node.Options.Table is { Votes: true }).ToArray();
-        if (hosts.Length > 0)
+        var voters = _nodes.Values.Where(static node => node.Options.Table is { Votes: true }).ToArray();
+        if (voters.Length > 0)
         {
-            await RunAsync(TableAsync(), cancellationToken).ConfigureAwait(false);
+            await RunAsync(WaitForQuorumAsync(), cancellationToken).ConfigureAwait(false);
         }
 
-        async Task TableAsync()
+        async Task WaitForQuorumAsync()
         {
-            while (!(await hosts[0].GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
+            while (!(await voters[0].GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(100), Time, cancellationToken).ConfigureAwait(false);
             }
@@ -314,21 +314,21 @@ public sealed class GossipTestCluster : IAsyncDisposable
     }
 
     /// <summary>Assigns a private IP address to a new node. The address exists only in the in-memory network.</summary>
-    private void Place(string name)
+    private void AssignEndpoint(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        var number = Interlocked.Increment(ref _lastPlace);
-        if (!_places.TryAdd(name, NodeEndpoint.From(new IPAddress([10, 0, (byte)(number >> 8), (byte)number]), GossipAddress.DefaultPort)))
+        var number = Interlocked.Increment(ref _lastAddressNumber);
+        if (!_endpoints.TryAdd(name, NodeEndpoint.From(new IPAddress([10, 0, (byte)(number >> 8), (byte)number]), GossipAddress.DefaultPort)))
         {
-            throw Taken(name);
+            throw DuplicateNodeError(name);
         }
     }
 
-    private NodeEndpoint PlaceOf(string name) => _places.TryGetValue(name, out var place) ? place : throw Unknown(name);
+    private NodeEndpoint EndpointOf(string name) => _endpoints.TryGetValue(name, out var endpoint) ? endpoint : throw UnknownNodeError(name);
 
-    private GossipNode Remove(string name) => _nodes.TryRemove(name, out var node) ? node : throw Unknown(name);
+    private GossipNode Remove(string name) => _nodes.TryRemove(name, out var node) ? node : throw UnknownNodeError(name);
 
-    private ArgumentException Unknown(string name) => new($"The cluster has no node '{name}'. Its running nodes are {string.Join(", ", _nodes.Keys.Order(StringComparer.Ordinal))}.", nameof(name));
+    private ArgumentException UnknownNodeError(string name) => new($"The cluster has no node '{name}'. Its running nodes are {string.Join(", ", _nodes.Keys.Order(StringComparer.Ordinal))}.", nameof(name));
 
     private string Describe() => string.Join(' ', _nodes.OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(pair =>
         $"{pair.Key} sees {string.Join(", ", _ids.OrderBy(static id => id.Key, StringComparer.Ordinal).Select(id => $"{id.Key} {pair.Value.View.Find(id.Value)?.State.ToString() ?? "unknown"}"))}."));

@@ -4,14 +4,14 @@ namespace Gossip.Testing;
 internal sealed class VirtualClock : TimeProvider
 {
     private readonly Lock _gate = new();
-    private readonly PriorityQueue<(Timer Timer, int Setting), (long At, long Order)> _due = new();
+    private readonly PriorityQueue<(Timer Timer, int Version), (long At, long Order)> _due = new();
     private readonly DateTimeOffset _start = System.GetUtcNow();
     private long _now;
     private long _order;
-    private int _running;
+    private int _pendingCallbacks;
 
     /// <summary>The number of timer callbacks that are queued or running.</summary>
-    public int Running => Volatile.Read(ref _running);
+    public int PendingCallbacks => Volatile.Read(ref _pendingCallbacks);
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -37,10 +37,10 @@ internal sealed class VirtualClock : TimeProvider
             while (_due.TryPeek(out var next, out var when) && when.At <= latest)
             {
                 _due.Dequeue();
-                if (next.Setting == next.Timer.Setting)
+                if (next.Version == next.Timer.Version)
                 {
                     _now = Math.Max(_now, latest = when.At);
-                    next.Timer.Start();
+                    next.Timer.Fire();
                 }
             }
 
@@ -53,17 +53,17 @@ internal sealed class VirtualClock : TimeProvider
         private TimeSpan _period;
 
         /// <summary>A counter that increases with each change of the timer, so that outdated queue entries can be recognised and skipped.</summary>
-        public int Setting { get; private set; }
+        public int Version { get; private set; }
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
             lock (clock._gate)
             {
-                Setting++;
+                Version++;
                 _period = period;
                 if (dueTime != Timeout.InfiniteTimeSpan)
                 {
-                    clock._due.Enqueue((this, Setting), (clock._now + dueTime.Ticks, clock._order++));
+                    clock._due.Enqueue((this, Version), (clock._now + dueTime.Ticks, clock._order++));
                 }
             }
 
@@ -71,10 +71,10 @@ internal sealed class VirtualClock : TimeProvider
         }
 
         /// <summary>Queues the callback to the thread pool, as system timers do.</summary>
-        public void Start()
+        public void Fire()
         {
             Change(_period > TimeSpan.Zero ? _period : Timeout.InfiniteTimeSpan, _period);
-            Interlocked.Increment(ref clock._running);
+            Interlocked.Increment(ref clock._pendingCallbacks);
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
 
@@ -86,7 +86,7 @@ internal sealed class VirtualClock : TimeProvider
             }
             finally
             {
-                Interlocked.Decrement(ref clock._running);
+                Interlocked.Decrement(ref clock._pendingCallbacks);
             }
         }
 

@@ -8,7 +8,7 @@ namespace Gossip.Tool;
 internal static class GossipCommand
 {
     /// <summary>The parser's settings. Response files (@file) are off, because the content of a message may begin with @.</summary>
-    public static ParserConfiguration Parsing { get; } = new() { ResponseFileTokenReplacer = null };
+    public static ParserConfiguration ParserSettings { get; } = new() { ResponseFileTokenReplacer = null };
 
     /// <summary>Runs one command line.</summary>
     /// <param name="arguments">The arguments, without the name of the program.</param>
@@ -20,18 +20,18 @@ internal static class GossipCommand
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, Interrupts interrupts, Call? shell = null, CancellationToken cancellationToken = default)
     {
         var settings = new NodeSettings();
-        var parsed = Commands(settings, isShell: shell is not null).Parse(arguments.Count == 0 ? ["--help"] : arguments, Parsing);
+        var parsed = CreateRootCommand(settings, isShell: shell is not null).Parse(arguments.Count == 0 ? ["--help"] : arguments, ParserSettings);
         var invocation = new ToolInvocation(settings, terminal, interrupts, shell);
-        if (parsed.Action is ParseErrorAction wrong)
+        if (parsed.Action is ParseErrorAction parseError)
         {
-            wrong.ShowHelp = false;
+            parseError.ShowHelp = false;
             invocation.Output = terminal.Error; // for the suggestions after a misspelled command
         }
 
-        var running = interrupts.Begin(cancellationToken);
+        var cancellation = interrupts.Begin(cancellationToken);
         try
         {
-            var code = await parsed.InvokeAsync(invocation, running.Token);
+            var code = await parsed.InvokeAsync(invocation, cancellation.Token);
             return parsed.Action is ParseErrorAction ? ExitCode.Usage : code;
         }
         finally
@@ -45,7 +45,7 @@ internal static class GossipCommand
     /// <param name="isShell">
     /// Whether the commands are for use inside <c>gossip shell</c>. The node's options are then left out, because the shell has already set them.
     /// </param>
-    public static Command Commands(NodeSettings settings, bool isShell)
+    public static Command CreateRootCommand(NodeSettings settings, bool isShell)
     {
         var root = new Command("gossip", "Inspect and work with an Orleans.Gossip cluster.")
         {
@@ -79,7 +79,7 @@ internal static class GossipCommand
 
             root.Add(ShellVerb.Create());
             root.Add(CompletionVerb.Create());
-            root.Add(CompletionVerb.CreateAnswer(root));
+            root.Add(CompletionVerb.CreateCompleteCommand(root));
             root.Add(CommonOptions.Verbose);
             root.Add(new VersionOption());
         }

@@ -1,4 +1,4 @@
 using Gossip.Tool;
 
 using var interrupts = new Interrupts();
-return await GossipCommand.RunAsync(args, Terminal.OfProcess(), interrupts);
+return await GossipCommand.RunAsync(args, Terminal.FromConsole(), interrupts);

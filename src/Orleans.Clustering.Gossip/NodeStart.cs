@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class NodeStart(GossipNode node, Func<Task> start)
 {
     private readonly Lock _gate = new();
-    private Task? _running;
+    private Task? _startTask;
 
     /// <summary>
     /// Starts the node if necessary, and waits until it has started. The token cancels only this caller's wait, because other callers may be waiting
@@ -19,12 +19,12 @@ internal sealed class NodeStart(GossipNode node, Func<Task> start)
     {
         lock (_gate)
         {
-            if (_running is null || (_running.IsFaulted && node.State == GossipNodeState.Created))
+            if (_startTask is null || (_startTask.IsFaulted && node.State == GossipNodeState.Created))
             {
-                _running = Task.Run(start, CancellationToken.None);
+                _startTask = Task.Run(start, CancellationToken.None);
             }
 
-            return _running.WaitAsync(cancellationToken);
+            return _startTask.WaitAsync(cancellationToken);
         }
     }
 }

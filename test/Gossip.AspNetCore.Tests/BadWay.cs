@@ -58,7 +58,7 @@ internal sealed class BadWay(HttpSessions sessions, int seed, double trouble) : 
 
     private async Task<HttpResponseMessage> AnswerAsync(byte[] body, CancellationToken cancellationToken)
     {
-        var answer = await sessions.AnswerAsync(PipeReader.Create(new MemoryStream(body)), NodeEndpoint.Nowhere, cancellationToken);
+        var answer = await sessions.AnswerAsync(PipeReader.Create(new MemoryStream(body)), NodeEndpoint.NotListening, cancellationToken);
         Interlocked.Increment(ref _answers);
         return new HttpResponseMessage(answer.Status) { Content = new ReadOnlyMemoryContent(answer.Body) };
     }

@@ -63,7 +63,7 @@ public sealed class GossipWebEndpointTests
     public async Task Oversized_request_body_is_refused(bool isChunked)
     {
         await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null);
-        var body = new ByteArrayContent(new byte[HttpSegment.HeadSize + HttpSegment.MaxPayload + 1]);
+        var body = new ByteArrayContent(new byte[HttpSegment.HeaderSize + HttpSegment.MaxPayload + 1]);
         var refused = await PostAsync(node, body, WebNode.Token, isChunked);
         Assert.Equal(isChunked ? HttpStatusCode.BadRequest : HttpStatusCode.RequestEntityTooLarge, refused.Status); // only the headers are read of a request without a length
         Assert.Equal(0, node.Node.Runtime.Sockets.Counters.ConnectionsAccepted.Value);

@@ -70,13 +70,13 @@ public sealed class GossipWebListenerTests
     [InlineData("http://0.0.0.0:8080/inner", "https://node.example/gossip", "http://0.0.0.0:8080", "/inner")]
     [InlineData("http://[::1]:8080/", null, "http://[::1]:8080", "/")]
     public void Listener_address_defaults_to_the_web_address_of_the_node(string? listen, string? reached, string url, string path) =>
-        Assert.Equal((url, path), GossipWebListener.Place(listen, reached is null ? null : new Uri(reached)));
+        Assert.Equal((url, path), GossipWebListener.GetListenUrlAndPath(listen, reached is null ? null : new Uri(reached)));
 
     [Theory]
     [InlineData(null, "Web.Address")]
     [InlineData("8080", "Gossip:Listener:Url")]
     public void Listener_without_a_valid_address_names_the_option(string? listen, string option) =>
-        Assert.Contains(option, Assert.Throws<GossipOptionsException>(() => GossipWebListener.Place(listen, null)).Message, StringComparison.Ordinal);
+        Assert.Contains(option, Assert.Throws<GossipOptionsException>(() => GossipWebListener.GetListenUrlAndPath(listen, null)).Message, StringComparison.Ordinal);
 
     private static GossipNode NodeOf(IHost host) => host.Services.GetRequiredService<GossipNode>();
 

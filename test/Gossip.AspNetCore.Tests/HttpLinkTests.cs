@@ -70,7 +70,7 @@ public sealed class HttpLinkTests
         var sessions = new HttpSessions(static () => true, EchoAsync, clock);
         using var way = new BadWay(sessions, seed: 1, trouble: 0);
         using var link = await OpenAsync(way, clock);
-        clock.Advance(HttpTiming.Hold);
+        clock.Advance(HttpTiming.HoldTimeout);
         await Awaiting.UntilAsync(() => way.Answers == 2);
         clock.Advance(HttpTiming.SessionTimeout - TimeSpan.FromSeconds(1));
         await link.SendAsync(new byte[3], Cancel).AsTask().InTime();
@@ -85,7 +85,7 @@ public sealed class HttpLinkTests
         {
             try
             {
-                return await HttpLink.OpenAsync(exchange, NodeEndpoint.Nowhere, time, Cancel);
+                return await HttpLink.OpenAsync(exchange, NodeEndpoint.NotListening, time, Cancel);
             }
             catch (IOException)
             {

@@ -59,9 +59,9 @@ public sealed class HttpSessionTests
         var body = new Pipe();
         var whole = new HttpSegment(HttpSegmentKind.Push, session, 0, false, new byte[5]).ToArray();
         await body.Writer.WriteAsync(whole.AsMemory(0, whole.Length - 1), Cancel);
-        var answer = _sessions.AnswerAsync(body.Reader, NodeEndpoint.Nowhere, Cancel);
+        var answer = _sessions.AnswerAsync(body.Reader, NodeEndpoint.NotListening, Cancel);
         Assert.False(answer.IsCompleted);
-        _clock.Advance(HttpTiming.Hold);
+        _clock.Advance(HttpTiming.HoldTimeout);
         Assert.Equal(HttpStatusCode.RequestTimeout, (await answer.InTime()).Status);
     }
 
@@ -79,14 +79,14 @@ public sealed class HttpSessionTests
     {
         var (silent, busy) = (await OpenAsync(), await OpenAsync());
         var poll = AskAsync(new HttpSegment(HttpSegmentKind.Poll, busy));
-        _clock.Advance(HttpTiming.Hold);
+        _clock.Advance(HttpTiming.HoldTimeout);
         Assert.Equal(HttpStatusCode.OK, (await poll.InTime()).Status);
-        _clock.Advance(HttpTiming.SessionTimeout - HttpTiming.Hold);
+        _clock.Advance(HttpTiming.SessionTimeout - HttpTiming.HoldTimeout);
 
         var error = await Assert.ThrowsAsync<IOException>(async () => await _links[0].ReceiveAsync(new byte[1], Cancel));
         Assert.IsType<TimeoutException>(error.InnerException);
-        Assert.Equal(HttpStatusCode.Gone, (await AskAsync(new HttpSegment(HttpSegmentKind.Stay, silent))).Status);
-        Assert.Equal(HttpStatusCode.OK, (await AskAsync(new HttpSegment(HttpSegmentKind.Stay, busy))).Status);
+        Assert.Equal(HttpStatusCode.Gone, (await AskAsync(new HttpSegment(HttpSegmentKind.KeepAlive, silent))).Status);
+        Assert.Equal(HttpStatusCode.OK, (await AskAsync(new HttpSegment(HttpSegmentKind.KeepAlive, busy))).Status);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class HttpSessionTests
         Assert.Equal(4, Offset(await AskAsync(new HttpSegment(HttpSegmentKind.Push, session, 0, false, new byte[4]))));
         var second = AskAsync(new HttpSegment(HttpSegmentKind.Push, session, 4, false, new byte[4]));
         Assert.False(second.IsCompleted);
-        _clock.Advance(HttpTiming.Hold);
+        _clock.Advance(HttpTiming.HoldTimeout);
         Assert.Equal(4, Offset(await second.InTime())); // not taken: the client brings them again
 
         var third = AskAsync(new HttpSegment(HttpSegmentKind.Push, session, 4, false, new byte[4]));
@@ -142,5 +142,5 @@ public sealed class HttpSessionTests
 
     private Task<HttpAnswer> AskAsync(in HttpSegment request) => AskAsync(request.ToArray());
 
-    private Task<HttpAnswer> AskAsync(byte[] body) => _sessions.AnswerAsync(PipeReader.Create(new MemoryStream(body)), NodeEndpoint.Nowhere, Cancel);
+    private Task<HttpAnswer> AskAsync(byte[] body) => _sessions.AnswerAsync(PipeReader.Create(new MemoryStream(body)), NodeEndpoint.NotListening, Cancel);
 }

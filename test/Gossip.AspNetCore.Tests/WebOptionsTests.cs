@@ -53,5 +53,5 @@ public sealed class WebOptionsTests
     [InlineData("Basic " + WebNode.Token, null)]
     [InlineData("", null)]
     [InlineData(null, null)]
-    public void Only_the_complete_token_is_accepted(string? header, bool? accepted) => Assert.Equal(accepted, new WebTokens(WebNode.Token).Accept(header));
+    public void Only_the_complete_token_is_accepted(string? header, bool? accepted) => Assert.Equal(accepted, new WebTokens(WebNode.Token).Validate(header));
 }

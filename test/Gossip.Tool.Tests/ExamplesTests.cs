@@ -8,7 +8,7 @@ namespace Gossip.Tool.Tests;
 /// <summary>The command lines of the help and of the documentation are valid.</summary>
 public sealed partial class ExamplesTests
 {
-    private static readonly Command Root = GossipCommand.Commands(new NodeSettings(), isShell: false);
+    private static readonly Command Root = GossipCommand.CreateRootCommand(new NodeSettings(), isShell: false);
 
     public static TheoryData<string> Verbs => [.. All(Root).Where(static verb => verb.Action is not null && !verb.Hidden).Select(Path)];
 
@@ -40,7 +40,7 @@ public sealed partial class ExamplesTests
     [Theory]
     [InlineData("gossip keys ")]
     [InlineData("gossip keys")] // as PowerShell passes it
-    public void Next_word_is_completed(string line) => Assert.Contains("generate", CompletionVerb.Words(Root, line, "gossip keys ".Length));
+    public void Next_word_is_completed(string line) => Assert.Contains("generate", CompletionVerb.GetCompletions(Root, line, "gossip keys ".Length));
 
     [Fact]
     public async Task Completion_script_is_valid()

@@ -6,7 +6,7 @@ namespace Gossip.AspNetCore;
 
 /// <summary>Collects the state of the cluster once and shares it among all viewers, so that additional viewers add no load on the nodes.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
-internal sealed class DashboardFeed(Func<GossipNode> node, GossipDashboardOptions options)
+internal sealed class DashboardFeed(Func<GossipNode> getNode, GossipDashboardOptions options)
 {
     /// <summary>
     /// The base interval between two updates of the page. Each update sends one request for activity counters to every member that is not dead and
@@ -15,7 +15,7 @@ internal sealed class DashboardFeed(Func<GossipNode> node, GossipDashboardOption
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     /// <summary>The time that each member adds to <see cref="Period"/>. With 200 members there is an update every 3 s.</summary>
-    private static readonly TimeSpan PeriodOfMember = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PeriodPerMember = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
     /// The maximum number of suspected or dead members for which an update fetches an explanation. Further explanations would add little, because so many
@@ -23,23 +23,23 @@ internal sealed class DashboardFeed(Func<GossipNode> node, GossipDashboardOption
     /// </summary>
     private const int MaxExplained = 32;
 
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _refreshLock = new(1, 1);
     private Snapshot _latest = new([], 0);
 
     /// <summary>Waits for a state that is newer than the viewer's last one, and returns it as a server-sent event.</summary>
-    public async Task<byte[]> NextAsync(byte[]? last, CancellationToken cancellationToken)
+    public async Task<byte[]> NextAsync(byte[]? lastEvent, CancellationToken cancellationToken)
     {
         while (true)
         {
             var latest = Volatile.Read(ref _latest);
-            var rest = Rest(latest);
-            if (rest <= TimeSpan.Zero)
+            var remaining = TimeUntilRefresh(latest);
+            if (remaining <= TimeSpan.Zero)
             {
-                await RenewAsync(cancellationToken).ConfigureAwait(false);
+                await RefreshAsync(cancellationToken).ConfigureAwait(false);
             }
-            else if (ReferenceEquals(last, latest.Event))
+            else if (ReferenceEquals(lastEvent, latest.Event))
             {
-                await Task.Delay(rest, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(remaining, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             }
             else
             {
@@ -48,24 +48,24 @@ internal sealed class DashboardFeed(Func<GossipNode> node, GossipDashboardOption
         }
     }
 
-    private TimeSpan Rest(Snapshot snapshot) =>
-        snapshot.Event.Length == 0 ? TimeSpan.Zero : Period + (PeriodOfMember * node().View.Members.Length) - TimeProvider.System.GetElapsedTime(snapshot.Taken);
+    private TimeSpan TimeUntilRefresh(Snapshot snapshot) =>
+        snapshot.Event.Length == 0 ? TimeSpan.Zero : Period + (PeriodPerMember * getNode().View.Members.Length) - TimeProvider.System.GetElapsedTime(snapshot.Timestamp);
 
-    private async Task RenewAsync(CancellationToken cancellationToken)
+    private async Task RefreshAsync(CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _refreshLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (Rest(_latest) <= TimeSpan.Zero)
+            if (TimeUntilRefresh(_latest) <= TimeSpan.Zero)
             {
-                var state = await ReadAsync(node(), TimeProvider.System.GetUtcNow(), cancellationToken).ConfigureAwait(false);
+                var state = await ReadAsync(getNode(), TimeProvider.System.GetUtcNow(), cancellationToken).ConfigureAwait(false);
                 byte[] next = [.. "data: "u8, .. JsonSerializer.SerializeToUtf8Bytes(state, DashboardJson.Default.DashboardState), .. "\n\n"u8];
                 Volatile.Write(ref _latest, new Snapshot(next, TimeProvider.System.GetTimestamp()));
             }
         }
         finally
         {
-            _turn.Release();
+            _refreshLock.Release();
         }
     }
 
@@ -125,7 +125,7 @@ internal sealed class DashboardFeed(Func<GossipNode> node, GossipDashboardOption
     {
         try
         {
-            return [.. (await source.Locks.ListAsync(cancellationToken: cancellationToken).ConfigureAwait(false)).Select(static held => new DashboardLock(held.Name, DashboardJson.Text(held.Node.Id), held.Address, held.Token, held.IsShared))];
+            return [.. (await source.Locks.ListAsync(cancellationToken: cancellationToken).ConfigureAwait(false)).Select(static held => new DashboardLock(held.Name, DashboardJson.FormatId(held.Node.Id), held.Address, held.Token, held.IsShared))];
         }
         catch (CoordinationUnavailableException)
         {
@@ -134,5 +134,5 @@ internal sealed class DashboardFeed(Func<GossipNode> node, GossipDashboardOption
     }
 
     /// <summary>An encoded server-sent event, and the timestamp of its creation.</summary>
-    private sealed record Snapshot(byte[] Event, long Taken);
+    private sealed record Snapshot(byte[] Event, long Timestamp);
 }

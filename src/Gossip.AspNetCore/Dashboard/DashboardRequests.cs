@@ -13,16 +13,16 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
     /// A custom header that protects against cross-site request forgery. Every request that changes the cluster must carry it. Browsers do not let other
     /// sites send it without CORS permission.
     /// </summary>
-    private const string OwnHeader = "X-Gossip-Dashboard";
+    private const string CsrfHeader = "X-Gossip-Dashboard";
 
-    private const string Refusal =
+    private const string ForbiddenMessage =
         "This page is open to browsers on the same machine only. To open it to others, call RequireAuthorization() on the result of MapGossipDashboard.";
 
     private readonly DashboardFeed _feed = new(services.GetRequiredService<GossipNode>, options);
 
-    public static async Task ShowAsync(HttpContext context)
+    public static async Task ServePageAsync(HttpContext context)
     {
-        if (!await AdmitAsync(context).ConfigureAwait(false))
+        if (!await CheckAccessAsync(context).ConfigureAwait(false))
         {
             return;
         }
@@ -39,13 +39,13 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
     /// <summary>Sends the state of the cluster as server-sent events until the viewer leaves or the application stops.</summary>
     public async Task StreamAsync(HttpContext context)
     {
-        if (!await AdmitAsync(context).ConfigureAwait(false))
+        if (!await CheckAccessAsync(context).ConfigureAwait(false))
         {
             return;
         }
 
         var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         context.Response.ContentType = "text/event-stream";
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers["X-Accel-Buffering"] = "no"; // nginx would hold events back
@@ -53,9 +53,9 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
         {
             for (byte[]? last = null; ;)
             {
-                last = await _feed.NextAsync(last, end.Token).ConfigureAwait(false);
-                await context.Response.Body.WriteAsync(last, end.Token).ConfigureAwait(false);
-                await context.Response.Body.FlushAsync(end.Token).ConfigureAwait(false);
+                last = await _feed.NextAsync(last, cancellation.Token).ConfigureAwait(false);
+                await context.Response.Body.WriteAsync(last, cancellation.Token).ConfigureAwait(false);
+                await context.Response.Body.FlushAsync(cancellation.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -66,12 +66,12 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
 
     public async Task ForgetAsync(HttpContext context)
     {
-        if (!await AdmitAsync(context).ConfigureAwait(false))
+        if (!await CheckAccessAsync(context).ConfigureAwait(false))
         {
             return;
         }
 
-        if (!context.Request.Headers.ContainsKey(OwnHeader) || !NodeId.TryParse(context.Request.RouteValues["id"] as string, null, out var id))
+        if (!context.Request.Headers.ContainsKey(CsrfHeader) || !NodeId.TryParse(context.Request.RouteValues["id"] as string, null, out var id))
         {
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
             return;
@@ -96,18 +96,18 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
     /// Whether the application has configured authorization or anonymous access for the endpoint. If so, its authorization middleware has already
     /// checked the request.
     /// </summary>
-    private static bool IsAuthorized(HttpContext context) => context.GetEndpoint()?.Metadata is { } metadata
+    private static bool HasAuthorizationMetadata(HttpContext context) => context.GetEndpoint()?.Metadata is { } metadata
         && (metadata.GetMetadata<IAuthorizeData>() is not null || metadata.GetMetadata<AuthorizationPolicy>() is not null || metadata.GetMetadata<IAllowAnonymous>() is not null);
 
-    private static async ValueTask<bool> AdmitAsync(HttpContext context)
+    private static async ValueTask<bool> CheckAccessAsync(HttpContext context)
     {
-        if (IsAuthorized(context) || IsLocal(context))
+        if (HasAuthorizationMetadata(context) || IsLocal(context))
         {
             return true;
         }
 
         context.Response.StatusCode = StatusCodes.Status403Forbidden;
-        await context.Response.WriteAsync(Refusal, context.RequestAborted).ConfigureAwait(false);
+        await context.Response.WriteAsync(ForbiddenMessage, context.RequestAborted).ConfigureAwait(false);
         return false;
     }
 }

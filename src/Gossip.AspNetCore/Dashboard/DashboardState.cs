@@ -18,16 +18,16 @@ internal sealed record DashboardState(
 internal sealed record DashboardMember(
     string Id, string Address, string State, bool IsLocal, string Version, IEnumerable<string> Tags, IEnumerable<string> Why, NodeActivity? Activity, double? RoundTrip, string? Probed)
 {
-    public static DashboardMember Of(ClusterMember member, NodeActivity? activity, string[] why) => new(
-        DashboardJson.Text(member.Id), member.WebAddress is null ? member.Address.ToString() : member.WebAddress.ToString(), member.State.ToString(), member.IsLocal,
-        member.ApplicationVersion, member.Tags, why, activity is null ? null : activity with { Probed = null, RoundTrip = null }, activity?.RoundTrip?.TotalMilliseconds, activity?.Probed is { } probed ? DashboardJson.Text(probed) : null);
+    public static DashboardMember Of(ClusterMember member, NodeActivity? activity, string[] reasons) => new(
+        DashboardJson.FormatId(member.Id), member.WebAddress is null ? member.Address.ToString() : member.WebAddress.ToString(), member.State.ToString(), member.IsLocal,
+        member.ApplicationVersion, member.Tags, reasons, activity is null ? null : activity with { Probed = null, RoundTrip = null }, activity?.RoundTrip?.TotalMilliseconds, activity?.Probed is { } probed ? DashboardJson.FormatId(probed) : null);
 }
 
 internal sealed record DashboardTable(bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<DashboardVoter> Voters)
 {
     public static DashboardTable Of(TableStatus status) => new(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
-        [.. status.Acceptors.Select(voter => new DashboardVoter(DashboardJson.Text(voter.Node), voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
+        [.. status.Acceptors.Select(voter => new DashboardVoter(DashboardJson.FormatId(voter.Node), voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
 }
 
 internal sealed record DashboardVoter(string Id, string? Address, string State, bool? IsDurable);
@@ -38,5 +38,5 @@ internal sealed record DashboardLock(string Name, string Id, string Address, lon
 [JsonSerializable(typeof(DashboardState))]
 internal sealed partial class DashboardJson : JsonSerializerContext
 {
-    public static string Text(NodeId id) => id.ToString(null, CultureInfo.InvariantCulture);
+    public static string FormatId(NodeId id) => id.ToString(null, CultureInfo.InvariantCulture);
 }

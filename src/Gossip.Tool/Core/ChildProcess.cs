@@ -10,7 +10,7 @@ internal static class ChildProcess
     public static async Task<int> RunAsync(IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables, CancellationToken cancellationToken)
     {
         using var process = Start(new ProcessStartInfo(command[0], command.Skip(1)), variables);
-        await EndAsync(process, cancellationToken);
+        await WaitForExitOrKillAsync(process, cancellationToken);
         return process.ExitCode;
     }
 
@@ -34,28 +34,28 @@ internal static class ChildProcess
             // Either the command does not read its input, or the call was cancelled, in which case WaitForExitOrKillAsync kills the command.
         }
 
-        await EndAsync(process, cancellationToken);
+        await WaitForExitOrKillAsync(process, cancellationToken);
         return (process.ExitCode, await output);
     }
 
-    private static Process Start(ProcessStartInfo start, IReadOnlyDictionary<string, string> variables)
+    private static Process Start(ProcessStartInfo startInfo, IReadOnlyDictionary<string, string> variables)
     {
         foreach (var (name, value) in variables)
         {
-            start.Environment[name] = value;
+            startInfo.Environment[name] = value;
         }
 
         try
         {
-            return Process.Start(start)!;
+            return Process.Start(startInfo)!;
         }
         catch (Win32Exception e)
         {
-            throw new ToolException(ExitCode.Usage, $"'{start.FileName}' cannot be run: {e.Message}.");
+            throw new ToolException(ExitCode.Usage, $"'{startInfo.FileName}' cannot be run: {e.Message}.");
         }
     }
 
-    private static async Task EndAsync(Process process, CancellationToken cancellationToken)
+    private static async Task WaitForExitOrKillAsync(Process process, CancellationToken cancellationToken)
     {
         try
         {

@@ -7,7 +7,7 @@ namespace Gossip.Tool;
 /// <summary>The options that all verbs have.</summary>
 internal static class CommonOptions
 {
-    public static readonly TimeSpan UsualTimeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     public static readonly Option<bool> Json = new("--json", "-j") { Description = "Print JSON: one value, or one per line if the command streams results", Recursive = true };
     public static readonly Option<TimeSpan?> Timeout = Duration("--timeout", "How long other nodes may take to answer. Default: 5s", "-t");
@@ -17,12 +17,12 @@ internal static class CommonOptions
 
     /// <summary>Creates an option for a duration. It accepts the same formats as the configuration.</summary>
     public static Option<TimeSpan?> Duration(string name, string description, params string[] aliases) =>
-        new(name, aliases) { Description = description, HelpName = "DURATION", CustomParser = Read };
+        new(name, aliases) { Description = description, HelpName = "DURATION", CustomParser = ParseDuration };
 
-    private static TimeSpan? Read(ArgumentResult result)
+    private static TimeSpan? ParseDuration(ArgumentResult result)
     {
         var text = result.Tokens[^1].Value;
-        if (TextValue.TryDuration(text, out var duration) && duration > TimeSpan.Zero)
+        if (TextValue.TryParseDuration(text, out var duration) && duration > TimeSpan.Zero)
         {
             return duration;
         }

@@ -10,7 +10,7 @@ internal sealed class Content
     private const string Text = "text";
     private const string Json = "json";
     private const string Base64 = "base64";
-    private const string FromInput = "-";
+    private const string StandardInputArgument = "-";
 
     private readonly Argument<string> _content = new("CONTENT")
     {
@@ -32,7 +32,7 @@ internal sealed class Content
     public async Task<MessagePayload> ReadAsync(Call call)
     {
         var text = call.Get(_content);
-        if (text == FromInput)
+        if (text == StandardInputArgument)
         {
             text = await call.Terminal.Input.ReadToEndAsync(call.Token);
         }
@@ -52,7 +52,7 @@ internal sealed class Content
     /// <summary>
     /// Converts a payload to a value for JSON output. Text stays text, JSON and MessagePack become JSON, and any other or unreadable payload becomes base64.
     /// </summary>
-    public static object Value(MessagePayload payload)
+    public static object ToJsonValue(MessagePayload payload)
     {
         try
         {
@@ -71,7 +71,7 @@ internal sealed class Content
     }
 
     /// <summary>Converts a payload to human-readable text.</summary>
-    public static string Shown(MessagePayload payload) => Convert.ToString(Value(payload), CultureInfo.InvariantCulture)!;
+    public static string ToDisplayText(MessagePayload payload) => Convert.ToString(ToJsonValue(payload), CultureInfo.InvariantCulture)!;
 
     private static JsonElement? TryParse(string text)
     {

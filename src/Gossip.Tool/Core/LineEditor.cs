@@ -4,34 +4,34 @@ using Gossip.Primitives;
 namespace Gossip.Tool;
 
 /// <summary>Reads lines at a prompt, with history and completion.</summary>
-/// <param name="keys">Waits for the next key.</param>
+/// <param name="readKey">Waits for the next key.</param>
 /// <param name="output">The terminal.</param>
 /// <param name="width">The width of the terminal. If a line is longer, only the part around the cursor is shown.</param>
 /// <param name="complete">Gets the possible completions for a line and a cursor position.</param>
-internal sealed class LineEditor(Func<ConsoleKeyInfo> keys, TextWriter output, int width, Func<string, int, IEnumerable<string>> complete)
+internal sealed class LineEditor(Func<ConsoleKeyInfo> readKey, TextWriter output, int width, Func<string, int, IEnumerable<string>> complete)
 {
     private const string Prompt = "gossip> ";
-    private const char Rubout = '\x7f';
+    private const char AsciiDelete = '\x7f';
 
     private readonly List<string> _history = [];
     private readonly StringBuilder _line = new();
     private int _cursor;
-    private int _past;
+    private int _historyIndex;
 
     /// <summary>Reads a line. Returns null for Ctrl+D.</summary>
     public string? Read()
     {
         Replace("");
-        _past = _history.Count;
+        _historyIndex = _history.Count;
         while (true)
         {
             Draw();
-            var key = keys();
+            var key = readKey();
             switch (key.Key, key.Modifiers.HasFlag(ConsoleModifiers.Control))
             {
                 case (ConsoleKey.Enter, _):
                     output.WriteLine();
-                    return Remember(_line.ToString());
+                    return AddToHistory(_line.ToString());
                 case (ConsoleKey.D, true) when _line.Length == 0:
                     output.WriteLine();
                     return null;
@@ -65,10 +65,10 @@ internal sealed class LineEditor(Func<ConsoleKeyInfo> keys, TextWriter output, i
                 _cursor = _line.Length;
                 break;
             case (ConsoleKey.UpArrow, _):
-                Recall(-1);
+                MoveInHistory(-1);
                 break;
             case (ConsoleKey.DownArrow, _):
-                Recall(1);
+                MoveInHistory(1);
                 break;
             case (ConsoleKey.Backspace, _) when _cursor > 0:
                 _line.Remove(--_cursor, 1);
@@ -83,7 +83,7 @@ internal sealed class LineEditor(Func<ConsoleKeyInfo> keys, TextWriter output, i
             case (ConsoleKey.K, true):
                 _line.Length = _cursor;
                 break;
-            case (_, false) when !char.IsControl(key.KeyChar) && key.KeyChar != Rubout:
+            case (_, false) when !char.IsControl(key.KeyChar) && key.KeyChar != AsciiDelete:
                 _line.Insert(_cursor++, key.KeyChar);
                 break;
         }
@@ -117,7 +117,7 @@ internal sealed class LineEditor(Func<ConsoleKeyInfo> keys, TextWriter output, i
         _cursor = start + common.Length;
     }
 
-    private string Remember(string line)
+    private string AddToHistory(string line)
     {
         if (!string.IsNullOrWhiteSpace(line) && _history.LastOrDefault() != line)
         {
@@ -127,10 +127,10 @@ internal sealed class LineEditor(Func<ConsoleKeyInfo> keys, TextWriter output, i
         return line;
     }
 
-    private void Recall(int step)
+    private void MoveInHistory(int step)
     {
-        _past = Math.Clamp(_past + step, 0, _history.Count);
-        Replace(_past < _history.Count ? _history[_past] : "");
+        _historyIndex = Math.Clamp(_historyIndex + step, 0, _history.Count);
+        Replace(_historyIndex < _history.Count ? _history[_historyIndex] : "");
     }
 
     private void Replace(string text)
@@ -141,10 +141,10 @@ internal sealed class LineEditor(Func<ConsoleKeyInfo> keys, TextWriter output, i
 
     private void Draw()
     {
-        var room = Math.Max(1, width - Prompt.Length - 1);
-        var start = Math.Max(0, _cursor - room);
-        var shown = _line.ToString(start, Math.Min(room, _line.Length - start));
-        output.Write($"\r{Prompt}{shown}\e[K\r\e[{Prompt.Length + _cursor - start}C");
+        var availableWidth = Math.Max(1, width - Prompt.Length - 1);
+        var start = Math.Max(0, _cursor - availableWidth);
+        var visibleText = _line.ToString(start, Math.Min(availableWidth, _line.Length - start));
+        output.Write($"\r{Prompt}{visibleText}\e[K\r\e[{Prompt.Length + _cursor - start}C");
         output.Flush();
     }
 }

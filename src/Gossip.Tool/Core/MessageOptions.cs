@@ -6,22 +6,22 @@ namespace Gossip.Tool;
 internal sealed class MessageOptions
 {
     private readonly Option<string[]> _headers = new("--header") { Description = "A header of the message", HelpName = "NAME=VALUE" };
-    private readonly Option<bool>? _fast;
+    private readonly Option<bool>? _bestEffort;
 
-    public MessageOptions(bool canBeLost)
+    public MessageOptions(bool allowBestEffort)
     {
-        if (canBeLost)
+        if (allowBestEffort)
         {
-            _fast = new("--best-effort") { Description = "Send the message once, without waiting for an acknowledgement" };
+            _bestEffort = new("--best-effort") { Description = "Send the message once, without waiting for an acknowledgement" };
         }
     }
 
     public void AddTo(Command verb)
     {
         verb.Add(_headers);
-        if (_fast is not null)
+        if (_bestEffort is not null)
         {
-            verb.Add(_fast);
+            verb.Add(_bestEffort);
         }
     }
 
@@ -29,7 +29,7 @@ internal sealed class MessageOptions
     {
         Headers = Headers(call),
         Timeout = call.Timeout,
-        Delivery = _fast is not null && call.Get(_fast) ? Delivery.BestEffort : Delivery.Reliable,
+        Delivery = _bestEffort is not null && call.Get(_bestEffort) ? Delivery.BestEffort : Delivery.Reliable,
     };
 
     public RequestOptions ForRequest(Call call) => new() { Headers = Headers(call), Timeout = call.Timeout };

@@ -7,12 +7,12 @@ internal static class NodeChange
     public static async Task<int> ApplyAsync(Call call, string? name, Action<NodeUpdate> change)
     {
         var node = await call.JoinAsync();
-        if (name is null && !Names.IsMember(node))
+        if (name is null && !MemberHelpers.IsMember(node))
         {
             throw new ToolException(ExitCode.Usage, "Specify a node with --node NODE. The tool has its own tags and metadata only in `gossip shell --member`.");
         }
 
-        var id = name is null ? node.Id : call.Find(node, name).Id;
+        var id = name is null ? node.Id : call.FindMember(node, name).Id;
         await node.UpdateAsync(id, change, call.Token);
         call.Output.Line(new { Node = id }, "changed");
         return ExitCode.Success;

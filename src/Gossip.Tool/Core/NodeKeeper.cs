@@ -16,12 +16,12 @@ namespace Gossip.Tool;
 internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, TextWriter? log, TimeSpan? timeout) : IAsyncDisposable
 {
     /// <summary>The largest allowed value of <see cref="TableOptions.OperationTimeout"/>.</summary>
-    private static readonly TimeSpan LongestTableCall = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxOperationTimeout = TimeSpan.FromMinutes(2);
 
-    private readonly Diary _diary = new(log);
+    private readonly NodeLogger _logger = new(log);
     private readonly List<ServiceProvider> _services = [];
     private GossipNode? _client;
-    private bool _isBesideMember;
+    private bool _shellHasMember;
 
     /// <summary>The name of the cluster, once a node has started.</summary>
     public string ClusterName { get; private set; } = "";
@@ -31,45 +31,45 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
     /// <summary>Creates a keeper for a single command of a shell. Call it on the shell's keeper.</summary>
     /// <param name="ownTimeout">The command's own timeout, or null to use the shell's.</param>
-    public NodeKeeper ForOneVerb(TimeSpan? ownTimeout) => new(settings, parsed, log, ownTimeout ?? timeout) { _isBesideMember = Member is not null };
+    public NodeKeeper CreateForShellCommand(TimeSpan? ownTimeout) => new(settings, parsed, log, ownTimeout ?? timeout) { _shellHasMember = Member is not null };
 
     /// <summary>Gets a node that is connected to the cluster: this keeper's member if it has one, otherwise a client.</summary>
     /// <exception cref="ToolException">No member was reached.</exception>
-    public async Task<GossipNode> ClientAsync(CancellationToken cancellationToken)
+    public async Task<GossipNode> GetConnectedNodeAsync(CancellationToken cancellationToken)
     {
         if (Member is not null)
         {
             return Member;
         }
 
-        _client ??= await StartAsync(NodeSettings.BecomeClient, static _ => { }, cancellationToken);
-        return _client.View.Members.Any(static member => !member.IsLocal) ? _client : throw Alone();
+        _client ??= await StartAsync(NodeSettings.ConfigureAsClient, static _ => { }, cancellationToken);
+        return _client.View.Members.Any(static member => !member.IsLocal) ? _client : throw NoMemberReachedError();
     }
 
-    /// <summary>Like <see cref="ClientAsync"/>, but succeeds even if no member is reachable or the seeds cannot be resolved.</summary>
-    public async Task<GossipNode> LonelyClientAsync(CancellationToken cancellationToken) => Member ?? (_client ??= await StartAsync(
+    /// <summary>Like <see cref="GetConnectedNodeAsync"/>, but succeeds even if no member is reachable or the seeds cannot be resolved.</summary>
+    public async Task<GossipNode> GetNodeAsync(CancellationToken cancellationToken) => Member ?? (_client ??= await StartAsync(
         static options =>
         {
-            NodeSettings.BecomeClient(options);
+            NodeSettings.ConfigureAsClient(options);
             options.SeedsMustResolve = false;
         },
         static _ => { },
         cancellationToken));
 
     /// <summary>Starts a node as a member, so that other members can send messages to it.</summary>
-    /// <param name="configure">Changes the options after <see cref="NodeSettings.BecomeGuest"/> has been applied.</param>
-    /// <param name="prepare">Adds handlers, before the first message arrives.</param>
+    /// <param name="configure">Changes the options after <see cref="NodeSettings.ConfigureAsNonVotingMember"/> has been applied.</param>
+    /// <param name="addHandlers">Adds handlers, before the first message arrives.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
-    public async Task<GossipNode> StartMemberAsync(Action<GossipOptions> configure, Action<GossipNode> prepare, CancellationToken cancellationToken)
+    public async Task<GossipNode> StartMemberAsync(Action<GossipOptions> configure, Action<GossipNode> addHandlers, CancellationToken cancellationToken)
     {
-        return Member = await StartAsync(BecomeGuest, prepare, cancellationToken);
+        return Member = await StartAsync(ConfigureMember, addHandlers, cancellationToken);
 
-        void BecomeGuest(GossipOptions options)
+        void ConfigureMember(GossipOptions options)
         {
-            NodeSettings.BecomeGuest(options);
-            if (!_isBesideMember) // if the shell runs a member, that member already uses the id and address from the command line
+            NodeSettings.ConfigureAsNonVotingMember(options);
+            if (!_shellHasMember) // if the shell runs a member, that member already uses the id and address from the command line
             {
-                settings.ApplyOwn(parsed, options);
+                settings.ApplyMemberOverrides(parsed, options);
             }
 
             configure(options);
@@ -78,7 +78,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
     /// <summary>Reads the options without starting a node.</summary>
     /// <exception cref="OptionsValidationException">A value is wrong.</exception>
-    public GossipOptions Options(Action<GossipOptions> configure) => Services(configure).GetRequiredService<IOptions<GossipOptions>>().Value;
+    public GossipOptions ReadOptions(Action<GossipOptions> configure) => BuildServices(configure).GetRequiredService<IOptions<GossipOptions>>().Value;
 
     public async ValueTask DisposeAsync()
     {
@@ -88,28 +88,28 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         }
     }
 
-    private async Task<GossipNode> StartAsync(Action<GossipOptions> configure, Action<GossipNode> prepare, CancellationToken cancellationToken)
+    private async Task<GossipNode> StartAsync(Action<GossipOptions> configure, Action<GossipNode> addHandlers, CancellationToken cancellationToken)
     {
-        var services = Services(configure);
+        var services = BuildServices(configure);
         ClusterName = services.GetRequiredService<IOptions<GossipOptions>>().Value.ClusterName;
         var node = services.GetRequiredService<GossipNode>();
-        prepare(node);
+        addHandlers(node);
         await node.StartAsync(cancellationToken);
         return node;
     }
 
-    private ServiceProvider Services(Action<GossipOptions> configure)
+    private ServiceProvider BuildServices(Action<GossipOptions> configure)
     {
         var services = new ServiceCollection()
             .AddSingleton(settings.Read(parsed))
-            .AddLogging(logging => logging.SetMinimumLevel(LogLevel.Debug).AddProvider(_diary))
+            .AddLogging(logging => logging.SetMinimumLevel(LogLevel.Debug).AddProvider(_logger))
             .AddGossip(options =>
             {
                 settings.Apply(parsed, options);
                 configure(options);
                 if (options.Table is { } table && timeout is { } given)
                 {
-                    table.OperationTimeout = given < LongestTableCall ? given : LongestTableCall;
+                    table.OperationTimeout = given < MaxOperationTimeout ? given : MaxOperationTimeout;
                 }
             })
             .BuildServiceProvider();
@@ -117,9 +117,9 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         return services;
     }
 
-    private ToolException Alone()
+    private ToolException NoMemberReachedError()
     {
-        var problems = _diary.Problems.Distinct(StringComparer.Ordinal).ToList();
+        var problems = _logger.Problems.Distinct(StringComparer.Ordinal).ToList();
         return new(ExitCode.Unavailable, problems.Count > 0
             ? $"No member of cluster '{ClusterName}' was reached. {string.Join(' ', problems)}"
             : $"No member of cluster '{ClusterName}' answers at the usual ports of this machine. Pass a member's address with --seed. For Orleans silos without configuration, add --option ServiceId=default.");

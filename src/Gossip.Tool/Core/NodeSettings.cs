@@ -10,10 +10,10 @@ namespace Gossip.Tool;
 /// </summary>
 internal sealed class NodeSettings
 {
-    private const string File = "appsettings.json";
+    private const string DefaultConfigFile = "appsettings.json";
     private const string Loopback = "127.0.0.1";
 
-    private readonly Option<FileInfo> _config = new("--config") { Description = $"The JSON file with the section Gossip. Default: {File} in this folder", HelpName = "FILE", Recursive = true };
+    private readonly Option<FileInfo> _config = new("--config") { Description = $"The JSON file with the section Gossip. Default: {DefaultConfigFile} in this folder", HelpName = "FILE", Recursive = true };
     private readonly Option<string[]> _seeds = new("--seed", "-s") { Description = "The address of a member, in place of the configured seeds", HelpName = "ADDRESS", Recursive = true };
     private readonly Option<string> _cluster = new("--cluster", "-c") { Description = "The name of the cluster", HelpName = "NAME", Recursive = true };
     private readonly Option<string[]> _options = new("--option", "-o") { Description = "Any other option from docs/configuration.md, such as Tls.CertificateFile=node.pem", HelpName = "NAME=VALUE", Recursive = true };
@@ -31,7 +31,7 @@ internal sealed class NodeSettings
         }
         else
         {
-            builder.AddJsonFile(File, optional: true).AddJsonFile($"appsettings.{environment}.json", optional: true);
+            builder.AddJsonFile(DefaultConfigFile, optional: true).AddJsonFile($"appsettings.{environment}.json", optional: true);
         }
 
         var application = builder.AddEnvironmentVariables().Build();
@@ -47,7 +47,7 @@ internal sealed class NodeSettings
             options.Seeds.Clear();
             options.SeedProviders.Clear(); // otherwise the configuration's seed provider would add the configured seeds back
             options.SeedsFile = null;
-            foreach (var seed in seeds.SelectMany(static seed => TextValue.Entries(seed)))
+            foreach (var seed in seeds.SelectMany(static seed => TextValue.SplitList(seed)))
             {
                 options.Seeds.Add(seed);
             }
@@ -58,13 +58,13 @@ internal sealed class NodeSettings
     /// Sets the id, addresses and data directory of the tool's member. They are taken from the command line only, because the values in the file and
     /// the environment belong to the application. The member can vote on the cluster's table only if it is given a data directory.
     /// </summary>
-    public void ApplyOwn(ParseResult parsed, GossipOptions options)
+    public void ApplyMemberOverrides(ParseResult parsed, GossipOptions options)
     {
-        var own = new ConfigurationBuilder().AddInMemoryCollection(Overrides(parsed)).Build().GetSection(GossipOptions.SectionName);
-        options.NodeId = own[nameof(options.NodeId)];
-        options.BindAddress = own[nameof(options.BindAddress)] ?? options.BindAddress;
-        options.AdvertiseAddress = own[nameof(options.AdvertiseAddress)] ?? options.AdvertiseAddress;
-        options.Table!.DataDirectory = own[$"{nameof(options.Table)}:{nameof(TableOptions.DataDirectory)}"];
+        var overrides = new ConfigurationBuilder().AddInMemoryCollection(Overrides(parsed)).Build().GetSection(GossipOptions.SectionName);
+        options.NodeId = overrides[nameof(options.NodeId)];
+        options.BindAddress = overrides[nameof(options.BindAddress)] ?? options.BindAddress;
+        options.AdvertiseAddress = overrides[nameof(options.AdvertiseAddress)] ?? options.AdvertiseAddress;
+        options.Table!.DataDirectory = overrides[$"{nameof(options.Table)}:{nameof(TableOptions.DataDirectory)}"];
         options.Table.Votes = options.Table.DataDirectory is not null;
     }
 
@@ -72,24 +72,24 @@ internal sealed class NodeSettings
     /// Converts an application's options into options for a client of its cluster. The client does not use the application's port, id or data
     /// directory.
     /// </summary>
-    public static void BecomeClient(GossipOptions options)
+    public static void ConfigureAsClient(GossipOptions options)
     {
-        BecomeGuest(options);
+        ConfigureAsNonVotingMember(options);
         options.Client = true;
     }
 
     /// <summary>
     /// Converts an application's options into options for an additional member, which listens on any free port and does not vote on the table.
     /// </summary>
-    public static void BecomeGuest(GossipOptions options)
+    public static void ConfigureAsNonVotingMember(GossipOptions options)
     {
-        var bind = Place(options.BindAddress);
-        var advertised = Place(options.AdvertiseAddress);
-        if (options.Seeds.Count == 0 && options.SeedsFile is null && (advertised ?? bind) is { Port: not 0 } application)
+        var bind = ParseAddress(options.BindAddress);
+        var advertised = ParseAddress(options.AdvertiseAddress);
+        if (options.Seeds.Count == 0 && options.SeedsFile is null && (advertised ?? bind) is { Port: not 0 } applicationAddress)
         {
             // The first node of a cluster may have no seeds configured. In that case, use the application's own address as the seed.
-            var host = application.Host is "0.0.0.0" or "[::]" ? Loopback : application.Host;
-            options.Seeds.Add($"{host}:{(application.Port > 0 ? application.Port : bind?.Port is > 0 and var port ? port : GossipAddress.DefaultPort)}");
+            var host = applicationAddress.Host is "0.0.0.0" or "[::]" ? Loopback : applicationAddress.Host;
+            options.Seeds.Add($"{host}:{(applicationAddress.Port > 0 ? applicationAddress.Port : bind?.Port is > 0 and var port ? port : GossipAddress.DefaultPort)}");
         }
 
         options.BindAddress = $"{bind?.Host ?? Loopback}:0";
@@ -104,11 +104,11 @@ internal sealed class NodeSettings
     }
 
     /// <summary>Parses an address into host and port. The port is -1 when the address has none.</summary>
-    private static Uri? Place(string? address) => address is not null && Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var place) ? place : null;
+    private static Uri? ParseAddress(string? address) => address is not null && Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var uri) ? uri : null;
 
-    private IEnumerable<KeyValuePair<string, string?>> Overrides(ParseResult parsed) => (parsed.GetValue(_options) ?? []).Select(Pair);
+    private IEnumerable<KeyValuePair<string, string?>> Overrides(ParseResult parsed) => (parsed.GetValue(_options) ?? []).Select(ParseOverride);
 
-    private static KeyValuePair<string, string?> Pair(string text) => text.IndexOf('=', StringComparison.Ordinal) is > 0 and var end
+    private static KeyValuePair<string, string?> ParseOverride(string text) => text.IndexOf('=', StringComparison.Ordinal) is > 0 and var end
         ? new($"{GossipOptions.SectionName}:{text[..end].Trim().Replace(".", ":", StringComparison.Ordinal)}", text[(end + 1)..])
         : throw new ToolException(ExitCode.Usage, $"'{text}' is not a valid option: use NAME=VALUE, as in --option Profile=Wan.");
 }

@@ -13,7 +13,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
 {
     private const string ClearScreen = "\e[H\e[J";
 
-    private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web)
+    private static readonly JsonSerializerOptions JsonOptions = new(JsonSerializerDefaults.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.Default, // escapes every character that a terminal could treat as a control code
@@ -30,7 +30,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
     {
         if (isJson)
         {
-            terminal.Output.WriteLine(JsonSerializer.Serialize(items, Format));
+            terminal.Output.WriteLine(JsonSerializer.Serialize(items, JsonOptions));
         }
         else
         {
@@ -57,7 +57,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
     }
 
     /// <summary>Writes a table in text mode only. Use it if JSON mode has already printed the same data as part of another result.</summary>
-    public void Text<T>(IReadOnlyCollection<T> items, params IReadOnlyList<Column<T>> columns)
+    public void TableIfText<T>(IReadOnlyCollection<T> items, params IReadOnlyList<Column<T>> columns)
     {
         if (!isJson)
         {
@@ -68,7 +68,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
     /// <summary>Writes one result: a line of text, or a line of JSON.</summary>
     public void Line<T>(T result, string text)
     {
-        terminal.Output.WriteLine(isJson ? JsonSerializer.Serialize(result, Format) : UntrustedText.Clean(text, int.MaxValue));
+        terminal.Output.WriteLine(isJson ? JsonSerializer.Serialize(result, JsonOptions) : UntrustedText.Clean(text, int.MaxValue));
         terminal.Output.Flush();
     }
 

@@ -28,7 +28,7 @@ internal sealed class Recipients
     public Target Read(Call call, GossipNode node)
     {
         var target = call.Get(_tag) is { } tags ? Target.Matching(tags)
-            : call.Get(_nodes) is { Length: > 0 } names ? Target.Nodes(names.Select(name => call.Find(node, name).Id))
+            : call.Get(_nodes) is { Length: > 0 } names ? Target.Nodes(names.Select(name => call.FindMember(node, name).Id))
             : Target.All;
         return call.Get(_one) ? Target.Random(target) : target;
     }

@@ -6,7 +6,7 @@ namespace Gossip.Tool;
 internal static class SiloSettings
 {
     /// <summary>The keys of <c>Orleans:Clustering</c> that are not options of a node.</summary>
-    private static readonly string[] SiloOnly =
+    private static readonly string[] SiloOnlyKeys =
         ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths", "ReportDeathsAfter", "StopWithoutMajorityAfter"];
 
     /// <summary>
@@ -14,7 +14,7 @@ internal static class SiloSettings
     /// </summary>
     public static IEnumerable<KeyValuePair<string, string?>> Read(IConfiguration application)
     {
-        var node = application.GetSection(GossipOptions.SectionName);
+        var gossipSection = application.GetSection(GossipOptions.SectionName);
         var clustering = application.GetSection("Orleans:Clustering");
         if (!application.GetSection("Orleans").Exists() || clustering["ProviderType"] is not (null or "Gossip"))
         {
@@ -22,16 +22,16 @@ internal static class SiloSettings
         }
 
         var settings = clustering.AsEnumerable(makePathsRelative: true)
-            .Where(static setting => !SiloOnly.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
+            .Where(static setting => !SiloOnlyKeys.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
         Add(nameof(GossipOptions.ClusterName), application["Orleans:ClusterId"]);
         Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? "default"); // the default of Orleans
         Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
         Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
-        return settings.Where(static setting => setting.Value is not null).Select(setting => KeyValuePair.Create($"{node.Path}:{setting.Key}", setting.Value));
+        return settings.Where(static setting => setting.Value is not null).Select(setting => KeyValuePair.Create($"{gossipSection.Path}:{setting.Key}", setting.Value));
 
         void Add(string option, string? value)
         {
-            if (!string.IsNullOrWhiteSpace(value) && !node.GetSection(option).Exists())
+            if (!string.IsNullOrWhiteSpace(value) && !gossipSection.GetSection(option).Exists())
             {
                 settings.TryAdd(option, value);
             }

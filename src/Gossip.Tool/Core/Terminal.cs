@@ -8,12 +8,12 @@ namespace Gossip.Tool;
 internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter Error, int? Width)
 {
     /// <summary>The width to assume if the terminal does not report one.</summary>
-    public const int UsualWidth = 80;
+    public const int DefaultWidth = 80;
 
     /// <summary>Whether a person types the input, so that a prompt makes sense.</summary>
     public bool IsInteractive { get; init; }
 
-    public static Terminal OfProcess() => new(Console.In, Console.Out, Console.Error, Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : UsualWidth)
+    public static Terminal FromConsole() => new(Console.In, Console.Out, Console.Error, Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : DefaultWidth)
     {
         IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
     };

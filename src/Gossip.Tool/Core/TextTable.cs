@@ -11,7 +11,7 @@ internal sealed record Column<T>(string Title, Func<T, string?> Read);
 internal static class TextTable
 {
     private const int Gap = 2;
-    private const int Narrowest = 8;
+    private const int MinColumnWidth = 8;
 
     public static void Write<T>(TextWriter writer, int? width, IReadOnlyCollection<T> items, IReadOnlyList<Column<T>> columns)
     {
@@ -19,23 +19,23 @@ internal static class TextTable
             .Prepend([.. columns.Select(static column => column.Title)]).ToList();
 
         // Empty columns are hidden in a terminal, but kept in redirected output, because scripts select columns by position.
-        var shown = Enumerable.Range(0, columns.Count).Where(i => width is null || items.Count == 0 || rows.Skip(1).Any(row => row[i].Length > 0)).ToList();
-        var widths = columns.Select((_, i) => shown.Contains(i) ? rows.Max(row => row[i].Length) : 0).ToArray();
-        if (width is { } most)
+        var visibleColumns = Enumerable.Range(0, columns.Count).Where(i => width is null || items.Count == 0 || rows.Skip(1).Any(row => row[i].Length > 0)).ToList();
+        var widths = columns.Select((_, i) => visibleColumns.Contains(i) ? rows.Max(row => row[i].Length) : 0).ToArray();
+        if (width is { } maxWidth)
         {
-            Shrink(widths, most - (Gap * (shown.Count - 1)));
+            Shrink(widths, maxWidth - (Gap * (visibleColumns.Count - 1)));
         }
 
         foreach (var row in rows)
         {
-            writer.WriteLine(string.Join(new string(' ', Gap), shown.Select(i => Fit(row[i], widths[i]))).TrimEnd());
+            writer.WriteLine(string.Join(new string(' ', Gap), visibleColumns.Select(i => Fit(row[i], widths[i]))).TrimEnd());
         }
     }
 
     /// <summary>Narrows the widest column, one character at a time, until the table fits or no column is wider than the minimum.</summary>
-    private static void Shrink(int[] widths, int room)
+    private static void Shrink(int[] widths, int availableWidth)
     {
-        while (widths.Sum() > room && widths.Max() is var widest and > Narrowest)
+        while (widths.Sum() > availableWidth && widths.Max() is var widest and > MinColumnWidth)
         {
             widths[Array.IndexOf(widths, widest)]--;
         }

@@ -31,24 +31,24 @@ internal sealed class Verb : Command
 
     private static async Task<int> RunAsync(ParseResult parsed, Func<Call, Task<int>> run, CancellationToken cancellationToken)
     {
-        var tool = (ToolInvocation)parsed.InvocationConfiguration;
+        var invocation = (ToolInvocation)parsed.InvocationConfiguration;
         var timeout = parsed.GetValue(CommonOptions.Timeout);
-        await using var own = tool.Shell?.Nodes.ForOneVerb(timeout)
-            ?? new NodeKeeper(tool.Settings, parsed, parsed.GetValue(CommonOptions.Verbose) ? tool.Terminal.Error : null, timeout);
-        var call = new Call(parsed, tool, own, cancellationToken);
+        await using var ownNodes = invocation.Shell?.Nodes.CreateForShellCommand(timeout)
+            ?? new NodeKeeper(invocation.Settings, parsed, parsed.GetValue(CommonOptions.Verbose) ? invocation.Terminal.Error : null, timeout);
+        var call = new Call(parsed, invocation, ownNodes, cancellationToken);
         try
         {
             return await run(call);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return call.RunsOn ? ExitCode.Success : ExitCode.Interrupted;
+            return call.RunsUntilCancelled ? ExitCode.Success : ExitCode.Interrupted;
         }
-        catch (Exception e) when (Explain(e) is { } known)
+        catch (Exception e) when (DescribeError(e) is { } known)
         {
             foreach (var line in known.Lines)
             {
-                await tool.Terminal.Error.WriteLineAsync(UntrustedText.Clean(line, int.MaxValue));
+                await invocation.Terminal.Error.WriteLineAsync(UntrustedText.Clean(line, int.MaxValue));
             }
 
             return known.ExitCode;
@@ -56,11 +56,11 @@ internal sealed class Verb : Command
     }
 
     /// <summary>Gets the exit code and message for an expected error. Returns null for any other exception, which indicates a bug in the tool.</summary>
-    private static (int ExitCode, IEnumerable<string> Lines)? Explain(Exception error) => error switch
+    private static (int ExitCode, IEnumerable<string> Lines)? DescribeError(Exception error) => error switch
     {
         ToolException problem => (problem.ExitCode, [problem.Message]),
-        OptionsValidationException wrong => (ExitCode.Usage, wrong.Failures),
-        GossipOptionsException wrong => (ExitCode.Usage, wrong.Failures),
+        OptionsValidationException invalid => (ExitCode.Usage, invalid.Failures),
+        GossipOptionsException invalid => (ExitCode.Usage, invalid.Failures),
         GossipAddressException or TagExpressionException or TopicException or FormatException or ArgumentException or JsonException or InvalidDataException or FileNotFoundException => (ExitCode.Usage, [error.Message]),
         SeedUnresolvableException or TableUnavailableException or CoordinationUnavailableException or GossipBindException => (ExitCode.Unavailable, [error.Message]),
         GossipException or InvalidOperationException or IOException or UnauthorizedAccessException or TimeoutException => (ExitCode.Failed, [error.Message]),

@@ -9,7 +9,7 @@ internal static class Words
     {
         List<string> words = [];
         var word = new StringBuilder();
-        var (quote, isWord) = ('\0', false);
+        var (quote, isInWord) = ('\0', false);
         foreach (var c in line)
         {
             if (c == quote)
@@ -18,16 +18,16 @@ internal static class Words
             }
             else if (quote == '\0' && c is '"' or '\'')
             {
-                (quote, isWord) = (c, true);
+                (quote, isInWord) = (c, true);
             }
             else if (quote == '\0' && char.IsWhiteSpace(c))
             {
-                End();
+                EndWord();
             }
             else
             {
                 word.Append(c);
-                isWord = true;
+                isInWord = true;
             }
         }
 
@@ -36,16 +36,16 @@ internal static class Words
             throw new ToolException(ExitCode.Usage, $"The quotation mark {quote} is not closed.");
         }
 
-        End();
+        EndWord();
         return words;
 
-        void End()
+        void EndWord()
         {
-            if (isWord)
+            if (isInWord)
             {
                 words.Add(word.ToString());
                 word.Clear();
-                isWord = false;
+                isInWord = false;
             }
         }
     }

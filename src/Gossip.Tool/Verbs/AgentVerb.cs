@@ -10,13 +10,13 @@ internal sealed class AgentVerb
     /// <summary>The maximum number of commands that one handler runs at the same time.</summary>
     private const int Concurrency = 4;
 
-    private readonly Option<string[]> _messages = Handler("--on", "Run a command for each message of a type. The content is passed on standard input", "TYPE=COMMAND");
-    private readonly Option<string[]> _requests = Handler("--on-request", "Run a command for each request of a type. Its standard output is the reply", "TYPE=COMMAND");
-    private readonly Option<string[]> _topics = Handler("--on-topic", "Run a command for each publication to a matching topic", "PATTERN=COMMAND");
-    private readonly Option<string> _changes = new("--on-change") { Description = "Run a command on each change of a member", HelpName = "COMMAND" };
+    private readonly Option<string[]> _onMessage = HandlerOption("--on", "Run a command for each message of a type. The content is passed on standard input", "TYPE=COMMAND");
+    private readonly Option<string[]> _onRequest = HandlerOption("--on-request", "Run a command for each request of a type. Its standard output is the reply", "TYPE=COMMAND");
+    private readonly Option<string[]> _onTopic = HandlerOption("--on-topic", "Run a command for each publication to a matching topic", "PATTERN=COMMAND");
+    private readonly Option<string> _onChange = new("--on-change") { Description = "Run a command on each change of a member", HelpName = "COMMAND" };
     private readonly Option<string[]> _tags = new("--tag") { Description = "A tag of the agent", HelpName = "TAG" };
     private readonly Option<string[]> _meta = new("--meta") { Description = "Metadata of the agent", HelpName = "KEY=VALUE" };
-    private readonly Option<bool> _allow = new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata with `gossip tags` and `gossip meta`" };
+    private readonly Option<bool> _allowChanges = new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata with `gossip tags` and `gossip meta`" };
 
     private AgentVerb()
     {
@@ -33,37 +33,37 @@ internal sealed class AgentVerb
             "gossip agent --on-request '129=uptime' --allow-changes",
             "gossip agent --on-topic 'deploy.*=./deploy.sh' --on-change 'logger -t cluster'")
         {
-            agent._messages, agent._requests, agent._topics, agent._changes, agent._tags, agent._meta, agent._allow,
+            agent._onMessage, agent._onRequest, agent._onTopic, agent._onChange, agent._tags, agent._meta, agent._allowChanges,
         };
     }
 
     private async Task<int> RunAsync(Call call)
     {
-        var subscriptions = (call.Get(_topics) ?? []).Select(Pairs.Split).ToList();
+        var subscriptions = (call.Get(_onTopic) ?? []).Select(Pairs.Split).ToList();
         var node = await call.OwnNodes.StartMemberAsync(options => Configure(call, options), created => AddHandlers(call, created), call.Token);
         foreach (var (pattern, command) in subscriptions)
         {
-            var turns = new SemaphoreSlim(Concurrency); // subscriptions have no concurrency limit of their own
-            await node.Topics.SubscribeAsync(pattern, (context, token) => HandleInTurnAsync(call, command, turns, context, token), cancellationToken: call.Token);
+            var semaphore = new SemaphoreSlim(Concurrency); // subscriptions have no concurrency limit of their own
+            await node.Topics.SubscribeAsync(pattern, (context, token) => HandleThrottledAsync(call, command, semaphore, context, token), cancellationToken: call.Token);
         }
 
         call.Output.Line(new { Node = node.Id, node.View.Local.Address }, $"Node {node.Id.Prefix} runs at {node.View.Local.Address}. Ctrl+C stops it.");
-        if (call.Get(_changes) is { } watcher)
+        if (call.Get(_onChange) is { } changeCommand)
         {
-            await foreach (var change in node.WatchAsync(call.RunOn()))
+            await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
             {
                 var variables = Variables(change.Member.Id, ("GOSSIP_CHANGE", change.Kind.ToString()), ("GOSSIP_STATE", change.Member.State.ToString()));
-                await ChildProcess.RunShellAsync(watcher, $"{change.Kind} {change.Member}\n", variables, call.Token);
+                await ChildProcess.RunShellAsync(changeCommand, $"{change.Kind} {change.Member}\n", variables, call.Token);
             }
         }
 
-        await call.WaitForEndAsync();
+        await call.WaitForCancellationAsync();
         return ExitCode.Success;
     }
 
     private void Configure(Call call, GossipOptions options)
     {
-        options.AllowUpdates |= call.Get(_allow);
+        options.AllowUpdates |= call.Get(_allowChanges);
         foreach (var tag in call.Get(_tags) ?? [])
         {
             options.Tags.Add(tag);
@@ -77,38 +77,38 @@ internal sealed class AgentVerb
 
     private void AddHandlers(Call call, GossipNode node)
     {
-        var limit = new HandlerOptions { MaxConcurrency = Concurrency };
-        foreach (var (type, command) in (call.Get(_messages) ?? []).Select(Numbered))
+        var handlerOptions = new HandlerOptions { MaxConcurrency = Concurrency };
+        foreach (var (type, command) in (call.Get(_onMessage) ?? []).Select(ParseTypeAndCommand))
         {
-            node.Messages.Handle(type, (context, token) => HandleAsync(call, command, context, token), limit);
+            node.Messages.Handle(type, (context, token) => HandleAsync(call, command, context, token), handlerOptions);
         }
 
-        foreach (var (type, command) in (call.Get(_requests) ?? []).Select(Numbered))
+        foreach (var (type, command) in (call.Get(_onRequest) ?? []).Select(ParseTypeAndCommand))
         {
-            node.Messages.HandleRequest(type, async (context, token) => Content.Encode((await ExecuteAsync(call, command, context, token)).TrimEnd('\r', '\n')), limit);
+            node.Messages.HandleRequest(type, async (context, token) => Content.Encode((await ExecuteAsync(call, command, context, token)).TrimEnd('\r', '\n')), handlerOptions);
         }
     }
 
     private static async ValueTask HandleAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken) => await ExecuteAsync(call, command, context, cancellationToken);
 
-    private static async ValueTask HandleInTurnAsync(Call call, string command, SemaphoreSlim turns, MessageContext context, CancellationToken cancellationToken)
+    private static async ValueTask HandleThrottledAsync(Call call, string command, SemaphoreSlim semaphore, MessageContext context, CancellationToken cancellationToken)
     {
-        await turns.WaitAsync(cancellationToken);
+        await semaphore.WaitAsync(cancellationToken);
         try
         {
             await ExecuteAsync(call, command, context, cancellationToken);
         }
         finally
         {
-            turns.Release();
+            semaphore.Release();
         }
     }
 
     /// <summary>Runs the command of a handler. If the command fails, the handler throws, so the sender learns of the failure.</summary>
     private static async Task<string> ExecuteAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken)
     {
-        var variables = Variables(context.Sender.Id, ("GOSSIP_TYPE", context.Type.ToString(CultureInfo.InvariantCulture)), ("GOSSIP_TOPIC", ForShell(UntrustedText.Clean(context.Topic))));
-        var (exitCode, output) = await ChildProcess.RunShellAsync(command, Content.Shown(context.Payload), variables, cancellationToken);
+        var variables = Variables(context.Sender.Id, ("GOSSIP_TYPE", context.Type.ToString(CultureInfo.InvariantCulture)), ("GOSSIP_TOPIC", SanitizeForShell(UntrustedText.Clean(context.Topic))));
+        var (exitCode, output) = await ChildProcess.RunShellAsync(command, Content.ToDisplayText(context.Payload), variables, cancellationToken);
         call.Output.Line(
             new { Time = context.Created, From = context.Sender.Id, context.Type, context.Topic, Command = command, ExitCode = exitCode, Output = output },
             string.Create(CultureInfo.InvariantCulture, $"{context.Sender.Id.Prefix}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
@@ -116,8 +116,8 @@ internal sealed class AgentVerb
     }
 
     /// <summary>Replaces characters that could inject a command on Windows, where the shell expands variables before it parses a line.</summary>
-    private static string ForShell(string text) =>
-        OperatingSystem.IsWindows() ? string.Concat(text.Select(static letter => "&|<>^\"%()!".Contains(letter, StringComparison.Ordinal) ? '_' : letter)) : text;
+    private static string SanitizeForShell(string text) =>
+        OperatingSystem.IsWindows() ? string.Concat(text.Select(static c => "&|<>^\"%()!".Contains(c, StringComparison.Ordinal) ? '_' : c)) : text;
 
     private static Dictionary<string, string> Variables(NodeId node, params (string Name, string Value)[] more)
     {
@@ -126,9 +126,9 @@ internal sealed class AgentVerb
         return variables;
     }
 
-    private static Option<string[]> Handler(string name, string description, string value) => new(name) { Description = description, HelpName = value };
+    private static Option<string[]> HandlerOption(string name, string description, string helpName) => new(name) { Description = description, HelpName = helpName };
 
-    private static (int Type, string Command) Numbered(string text)
+    private static (int Type, string Command) ParseTypeAndCommand(string text)
     {
         var (type, command) = Pairs.Split(text);
         return int.TryParse(type, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

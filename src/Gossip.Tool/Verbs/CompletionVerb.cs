@@ -54,7 +54,7 @@ internal static class CompletionVerb
     }
 
     /// <summary>Creates the hidden <c>complete</c> command, which the completion scripts call.</summary>
-    public static Command CreateAnswer(Command root)
+    public static Command CreateCompleteCommand(Command root)
     {
         var position = new Argument<int>("POSITION");
         var line = new Argument<string>("LINE");
@@ -66,7 +66,7 @@ internal static class CompletionVerb
 
         async Task<int> RunAsync(Call call)
         {
-            foreach (var word in Words(root, call.Get(line), call.Get(position)))
+            foreach (var word in GetCompletions(root, call.Get(line), call.Get(position)))
             {
                 await call.Terminal.Output.WriteLineAsync(word);
             }
@@ -76,11 +76,11 @@ internal static class CompletionVerb
     }
 
     /// <summary>Gets the completions for a cursor position in a command line.</summary>
-    public static IEnumerable<string> Words(Command root, string line, int position)
+    public static IEnumerable<string> GetCompletions(Command root, string line, int position)
     {
         // PowerShell trims trailing spaces from the line, so the cursor can be past its end.
         var text = position > line.Length ? line + ' ' : line[..Math.Max(0, position)];
         var word = text[(text.LastIndexOf(' ') + 1)..];
-        return root.Parse(text, GossipCommand.Parsing).GetCompletions(text.Length).Select(static item => item.Label).Where(label => label.StartsWith(word, StringComparison.OrdinalIgnoreCase));
+        return root.Parse(text, GossipCommand.ParserSettings).GetCompletions(text.Length).Select(static item => item.Label).Where(label => label.StartsWith(word, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -13,10 +13,10 @@ internal static class DoctorVerb
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>The age after which a failed probe is ignored.</summary>
-    private static readonly TimeSpan ProbeAge = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxProbeAge = TimeSpan.FromMinutes(5);
 
     /// <summary>The number of timed-out UDP probes that still counts as normal, because any network loses a few datagrams.</summary>
-    private const int UsualLosses = 2;
+    private const int ToleratedProbeTimeouts = 2;
 
     private enum Verdict
     {
@@ -59,17 +59,17 @@ internal static class DoctorVerb
 
     private static async IAsyncEnumerable<Finding> ExamineAsync(Call call)
     {
-        var options = call.Nodes.Options(static _ => { });
+        var options = call.Nodes.ReadOptions(static _ => { });
         yield return new("names", Verdict.Good, $"ClusterName is '{options.ClusterName}'{(options.ServiceId.Length > 0 ? $", ServiceId is '{options.ServiceId}'" : "")}. They must be the same on all nodes.");
         yield return options.EncryptionKeys.Count > 0
             ? new("keys", Verdict.Good, $"{string.Join(", ", options.EncryptionKeys.Select(static key => GossipKeys.Describe(key)).Select(static key => $"{key.Id} ({key.Fingerprint})"))}. All nodes must have the first key.")
             : new("keys", Verdict.Note, "No keys are configured, so traffic is not encrypted, and nodes with EncryptionKeys refuse this node.");
-        yield return Port(options);
+        yield return CheckBindAddress(options);
 
-        var (seeds, mistake) = await ReadSeedsAsync(call.Nodes.Options(NodeSettings.BecomeClient), call.Token);
-        if (mistake is not null)
+        var (seeds, seedsError) = await ReadSeedsAsync(call.Nodes.ReadOptions(NodeSettings.ConfigureAsClient), call.Token);
+        if (seedsError is not null)
         {
-            yield return new("seeds", Verdict.Problem, mistake);
+            yield return new("seeds", Verdict.Problem, seedsError);
         }
         else if (seeds.Count == 0)
         {
@@ -81,17 +81,17 @@ internal static class DoctorVerb
             yield break;
         }
 
-        var node = await call.Nodes.LonelyClientAsync(call.Token);
+        var node = await call.Nodes.GetNodeAsync(call.Token);
         foreach (var result in await node.JoinAsync(seeds, call.Token))
         {
             yield return new("seed", result.Succeeded ? Verdict.Good : Verdict.Problem, result.Error?.Message ?? $"{result.Address} answers, and accepts this node.");
         }
 
         var members = node.View.Members.Where(static member => !member.IsLocal).ToList();
-        var clocks = await Task.WhenAll(members.Where(static member => member.IsPresent).Select(member => CompareClocksAsync(node, member, call.Token)));
-        var datagrams = await Task.WhenAll(members.Where(static member => member.IsPresent).Select(async member =>
+        var clockFindings = await Task.WhenAll(members.Where(static member => member.IsPresent).Select(member => CompareClocksAsync(node, member, call.Token)));
+        var datagramFindings = await Task.WhenAll(members.Where(static member => member.IsPresent).Select(async member =>
             FindDatagramProblem(await node.ExplainAsync(member.Id, call.Token), TimeProvider.System.GetUtcNow()) is { } problem ? new Finding(Subject(member), Verdict.Note, problem) : null));
-        foreach (var finding in members.SelectMany(member => Examine(member, options)).Concat(clocks).Concat(datagrams.OfType<Finding>()))
+        foreach (var finding in members.SelectMany(member => Examine(member, options)).Concat(clockFindings).Concat(datagramFindings.OfType<Finding>()))
         {
             yield return finding;
         }
@@ -100,8 +100,8 @@ internal static class DoctorVerb
     /// <summary>Checks whether a member answers probes over TCP but not over UDP, based on the failed probes that other members have recorded.</summary>
     public static string? FindDatagramProblem(Explanation? explanation, DateTimeOffset now)
     {
-        var recent = explanation?.Evidence.Where(evidence => now - evidence.Time < ProbeAge).Select(static evidence => evidence.Kind).ToList() ?? [];
-        return recent.Count(static kind => kind == EvidenceKind.DirectProbeTimedOut) > UsualLosses && !recent.Exists(static kind => kind is EvidenceKind.StreamProbeTimedOut or EvidenceKind.StreamProbeRefused)
+        var recent = explanation?.Evidence.Where(evidence => now - evidence.Time < MaxProbeAge).Select(static evidence => evidence.Kind).ToList() ?? [];
+        return recent.Count(static kind => kind == EvidenceKind.DirectProbeTimedOut) > ToleratedProbeTimeouts && !recent.Exists(static kind => kind is EvidenceKind.StreamProbeTimedOut or EvidenceKind.StreamProbeRefused)
             ? "It often answers other members over TCP only. Open its port for UDP too, in all firewalls between the nodes."
             : null;
     }
@@ -125,7 +125,7 @@ internal static class DoctorVerb
     }
 
     /// <summary>Checks whether the application's bind address is available, by binding to it.</summary>
-    private static Finding Port(GossipOptions options)
+    private static Finding CheckBindAddress(GossipOptions options)
     {
         if (options.BindAddress is null)
         {
@@ -139,10 +139,10 @@ internal static class DoctorVerb
 
         try
         {
-            using var stream = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            using var datagrams = new Socket(endpoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            stream.Bind(endpoint);
-            datagrams.Bind(endpoint);
+            using var tcp = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            using var udp = new Socket(endpoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            tcp.Bind(endpoint);
+            udp.Bind(endpoint);
             return new("port", Verdict.Good, $"{endpoint} is free for both TCP and UDP.");
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
@@ -170,7 +170,7 @@ internal static class DoctorVerb
             : new(Subject(member), Verdict.Problem, string.Create(CultureInfo.InvariantCulture, $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
     }
 
-    private static string Subject(ClusterMember member) => $"member {member.Id.Prefix} at {Names.Address(member)}";
+    private static string Subject(ClusterMember member) => $"member {member.Id.Prefix} at {MemberHelpers.Address(member)}";
 
     private static IEnumerable<Finding> Examine(ClusterMember member, GossipOptions options)
     {

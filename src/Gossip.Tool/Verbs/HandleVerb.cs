@@ -22,29 +22,29 @@ internal static class HandleVerb
         async Task<int> RunAsync(Call call)
         {
             List<IDisposable> handlers = [];
-            List<string> added = [];
-            var shared = call.Nodes.Member;
-            var node = shared ?? await call.OwnNodes.StartMemberAsync(Configure, Prepare, call.Token);
+            List<string> addedTags = [];
+            var shellMember = call.Nodes.Member;
+            var node = shellMember ?? await call.OwnNodes.StartMemberAsync(Configure, AddHandlers, call.Token);
             try
             {
-                if (shared is not null)
+                if (shellMember is not null)
                 {
                     // In `gossip shell --member`, add the handlers and tags to the shell's member. They are removed when this command ends.
-                    Prepare(shared);
-                    added.AddRange((call.Get(tags) ?? []).Except(shared.View.Local.Tags, StringComparer.Ordinal));
-                    await shared.UpdateAsync(update => added.ForEach(tag => update.AddTag(tag)), call.Token);
+                    AddHandlers(shellMember);
+                    addedTags.AddRange((call.Get(tags) ?? []).Except(shellMember.View.Local.Tags, StringComparer.Ordinal));
+                    await shellMember.UpdateAsync(update => addedTags.ForEach(tag => update.AddTag(tag)), call.Token);
                 }
 
                 call.Output.Hint($"Node {node.Id.Prefix} at {node.View.Local.Address} handles type {string.Join(", ", call.Get(types))}. Ctrl+C ends it.");
-                await call.WaitForEndAsync();
+                await call.WaitForCancellationAsync();
                 return ExitCode.Success;
             }
             finally
             {
                 handlers.ForEach(static handler => handler.Dispose());
-                if (added.Count > 0)
+                if (addedTags.Count > 0)
                 {
-                    await node.UpdateAsync(update => added.ForEach(tag => update.RemoveTag(tag)), CancellationToken.None);
+                    await node.UpdateAsync(update => addedTags.ForEach(tag => update.RemoveTag(tag)), CancellationToken.None);
                 }
             }
 
@@ -56,7 +56,7 @@ internal static class HandleVerb
                 }
             }
 
-            void Prepare(GossipNode created) => handlers.AddRange(call.Get(types).Distinct().Select(type => created.Messages.Handle(type, (context, _) =>
+            void AddHandlers(GossipNode created) => handlers.AddRange(call.Get(types).Distinct().Select(type => created.Messages.Handle(type, (context, _) =>
             {
                 Received.Print(call, context);
                 return ValueTask.CompletedTask;

@@ -5,7 +5,7 @@ namespace Gossip.Tool;
 /// <summary>Shows and changes the encryption keys of all members.</summary>
 internal static class KeysVerb
 {
-    private const string FromInput = "-";
+    private const string StandardInputArgument = "-";
     private const int IdLength = 2;
 
     public static Command Create()
@@ -57,8 +57,8 @@ internal static class KeysVerb
 
         async Task<int> RunAsync(Call call)
         {
-            var given = call.Get(key) == FromInput ? (await call.Terminal.Input.ReadToEndAsync(call.Token)).Trim() : call.Get(key);
-            return await PrintAsync(call, keys => change(keys, given, canForce && call.Get(force), call.Token));
+            var keyOrId = call.Get(key) == StandardInputArgument ? (await call.Terminal.Input.ReadToEndAsync(call.Token)).Trim() : call.Get(key);
+            return await PrintAsync(call, keys => change(keys, keyOrId, canForce && call.Get(force), call.Token));
         }
     }
 
@@ -83,7 +83,7 @@ internal static class KeysVerb
     {
         var node = await call.JoinAsync();
         var result = await run(node.Keys);
-        var members = result.Members.Skip(Names.IsMember(node) ? 0 : 1); // the first is the tool's own node
+        var members = result.Members.Skip(MemberHelpers.IsMember(node) ? 0 : 1); // the first is the tool's own node
         call.Output.Table(
             [.. members.Select(static member => new { Node = member.Member.Id, member.Keys, Error = member.Error?.Message })],
             new("NODE", static member => member.Node.Prefix),

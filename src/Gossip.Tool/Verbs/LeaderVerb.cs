@@ -37,13 +37,13 @@ internal static class LeaderVerb
             if (call.Get(command) is { Length: > 0 } program)
             {
                 var exitCode = ExitCode.Success;
-                await locks.LeadAsync(call.Get(name), async (leadership, end) => exitCode = await ChildProcess.RunAsync(program, LockVerb.Variables(leadership), end), cancellationToken: call.Token);
+                await locks.LeadAsync(call.Get(name), async (leadership, leadershipToken) => exitCode = await ChildProcess.RunAsync(program, LockVerb.Variables(leadership), leadershipToken), cancellationToken: call.Token);
                 return exitCode;
             }
 
             if (call.Get(watch))
             {
-                await foreach (var next in locks.WatchAsync(call.Get(name), call.RunOn()))
+                await foreach (var next in locks.WatchAsync(call.Get(name), call.RunUntilCancelled()))
                 {
                     Print(next);
                 }

@@ -30,44 +30,44 @@ internal static class LockVerb
         async Task<int> RunAsync(Call call)
         {
             var locks = (await call.JoinForTableAsync()).Locks;
-            if (call.Get(name) is not { } wanted)
+            if (call.Get(name) is not { } lockName)
             {
                 call.Output.Table(await locks.ListAsync(cancellationToken: call.Token), LeaderVerb.Columns);
                 return ExitCode.Success;
             }
 
             var options = new LockOptions { Permits = call.Get(permits), Shared = call.Get(shared) };
-            await using var held = await locks.TryAcquireAsync(wanted, call.Get(wait) ?? Timeout.InfiniteTimeSpan, options, call.Token)
-                ?? throw new ToolException(ExitCode.Failed, $"Another node holds the lock '{wanted}'.");
+            await using var held = await locks.TryAcquireAsync(lockName, call.Get(wait) ?? Timeout.InfiniteTimeSpan, options, call.Token)
+                ?? throw new ToolException(ExitCode.Failed, $"Another node holds the lock '{lockName}'.");
             if (call.Get(command) is { Length: > 0 } program)
             {
-                return await RunWhileAsync(held, program, call.Token);
+                return await RunWhileHeldAsync(held, program, call.Token);
             }
 
             call.Output.Line(new { held.Name, held.Token }, string.Create(CultureInfo.InvariantCulture, $"{held.Name} is held, with token {held.Token}. Ctrl+C releases it."));
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(call.RunOn(), held.Lost);
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, end.Token).ContinueWith(static _ => { }, TaskScheduler.Default);
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(call.RunUntilCancelled(), held.Lost);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation.Token).ContinueWith(static _ => { }, TaskScheduler.Default);
             call.Token.ThrowIfCancellationRequested();
-            throw Lost(held);
+            throw LockLostError(held);
         }
     }
 
     /// <summary>Runs a program, and kills it if the lock is lost. The program receives the fencing token in an environment variable.</summary>
-    public static async Task<int> RunWhileAsync(GossipLock held, string[] program, CancellationToken cancellationToken)
+    public static async Task<int> RunWhileHeldAsync(GossipLock held, string[] program, CancellationToken cancellationToken)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, held.Lost);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, held.Lost);
         try
         {
-            return await ChildProcess.RunAsync(program, Variables(held), end.Token);
+            return await ChildProcess.RunAsync(program, Variables(held), cancellation.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw Lost(held);
+            throw LockLostError(held);
         }
     }
 
     /// <summary>Gets the environment variables for a program that runs under a lock.</summary>
     public static Dictionary<string, string> Variables(GossipLock held) => new(StringComparer.Ordinal) { [TokenVariable] = held.Token.ToString(CultureInfo.InvariantCulture) };
 
-    private static ToolException Lost(GossipLock held) => new(ExitCode.Failed, $"The lock '{held.Name}' was lost: this node is cut off from the voters, or was paused. Any program running under the lock was killed.");
+    private static ToolException LockLostError(GossipLock held) => new(ExitCode.Failed, $"The lock '{held.Name}' was lost: this node is cut off from the voters, or was paused. Any program running under the lock was killed.");
 }

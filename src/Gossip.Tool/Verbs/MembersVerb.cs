@@ -28,30 +28,30 @@ internal static class MembersVerb
             var node = await call.JoinAsync();
             if (!call.Get(watch))
             {
-                call.Output.Table(Shown(), Columns);
+                call.Output.Table(MatchingMembers(), Columns);
                 return ExitCode.Success;
             }
 
             while (true)
             {
                 var version = node.View.Version;
-                call.Output.Redraw(Shown(), Columns);
-                await node.WaitForViewAsync(view => view.Version != version, call.RunOn());
+                call.Output.Redraw(MatchingMembers(), Columns);
+                await node.WaitForViewAsync(view => view.Version != version, call.RunUntilCancelled());
             }
 
-            List<ClusterMember> Shown() =>
-                [.. Names.Members(node).Where(member => (member.IsPresent || !call.Get(present)) && expression?.Matches(member) != false)];
+            List<ClusterMember> MatchingMembers() =>
+                [.. MemberHelpers.Members(node).Where(member => (member.IsPresent || !call.Get(present)) && expression?.Matches(member) != false)];
         }
     }
 
     private static IReadOnlyList<Column<ClusterMember>> Columns { get; } =
     [
         new("NODE", static member => member.Id.Prefix),
-        new("ADDRESS", Names.Address),
+        new("ADDRESS", MemberHelpers.Address),
         new("STATE", static member => member.State.ToString()),
-        new("TAGS", Names.Tags),
+        new("TAGS", MemberHelpers.Tags),
         new("VERSION", static member => member.ApplicationVersion),
         new("PROTOCOL", static member => member.Protocol.ToString()),
-        new("METADATA", Names.Metadata),
+        new("METADATA", MemberHelpers.Metadata),
     ];
 }

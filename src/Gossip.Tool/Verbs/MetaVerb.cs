@@ -35,7 +35,7 @@ internal static class MetaVerb
     private static Verb Set()
     {
         var pairs = new Argument<string[]>("KEY=VALUE") { Description = "The keys with their values", Arity = ArgumentArity.OneOrMore };
-        var node = TagsVerb.Node();
+        var node = TagsVerb.NodeOption();
         return new Verb(
             "set",
             "Set metadata of the tool's own member, or of a node that allows remote changes.",
@@ -49,7 +49,7 @@ internal static class MetaVerb
     private static Verb Delete()
     {
         var keys = new Argument<string[]>("KEY") { Description = "The keys", Arity = ArgumentArity.OneOrMore };
-        var node = TagsVerb.Node();
+        var node = TagsVerb.NodeOption();
         return new Verb("delete", "Delete metadata.", call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(keys), key => update.Delete(key))), "gossip meta delete load --node 8b1c")
         {
             keys, node,
@@ -59,7 +59,7 @@ internal static class MetaVerb
     /// <summary>Parses text as a number or a Boolean if possible. Values such as 007 and 1.10 stay text, because parsing would drop their zeros.</summary>
     private static MetadataValue Value(string text) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number.ToString(CultureInfo.InvariantCulture) == text ? number
-        : double.TryParse(text, CultureInfo.InvariantCulture, out var fraction) && fraction.ToString("0.0################", CultureInfo.InvariantCulture) == text ? fraction
+        : double.TryParse(text, CultureInfo.InvariantCulture, out var floatingPoint) && floatingPoint.ToString("0.0################", CultureInfo.InvariantCulture) == text ? floatingPoint
         : bool.TryParse(text, out var flag) ? flag
         : text;
 }

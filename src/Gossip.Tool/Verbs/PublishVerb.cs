@@ -9,7 +9,7 @@ internal static class PublishVerb
     {
         var topic = new Argument<string>("TOPIC") { Description = "The topic, such as orders.eu.created" };
         var type = new Option<int>("--type") { Description = "The number of the message type, for subscribers that expect a .NET type", DefaultValueFactory = static _ => MessageTypeNumber.FirstUser };
-        var (content, options) = (new Content(), new MessageOptions(canBeLost: true));
+        var (content, options) = (new Content(), new MessageOptions(allowBestEffort: true));
         var verb = new Verb(
             "publish",
             "Publish to a topic, and show the outcome at each subscriber.",

@@ -7,7 +7,7 @@ internal static class RequestVerb
 {
     public static Command Create()
     {
-        var (type, content, recipients, options) = (MessageType.Argument(), new Content(), new Recipients(), new MessageOptions(canBeLost: false));
+        var (type, content, recipients, options) = (MessageType.Argument(), new Content(), new Recipients(), new MessageOptions(allowBestEffort: false));
         var verb = new Verb(
             "request",
             "Send a request to members, and print each reply.",
@@ -28,17 +28,17 @@ internal static class RequestVerb
             var payload = await content.ReadAsync(call);
             var node = await call.JoinAsync();
             var (replies, failures) = (0, 0);
-            await foreach (var each in node.Messages.RequestEachAsync(recipients.Read(call, node), call.Get(type), payload, options.ForRequest(call), call.Token))
+            await foreach (var result in node.Messages.RequestEachAsync(recipients.Read(call, node), call.Get(type), payload, options.ForRequest(call), call.Token))
             {
-                if (each.Succeeded)
+                if (result.Succeeded)
                 {
                     replies++;
-                    call.Output.Line(new { Node = each.Target.Id, Reply = Content.Value(each.Reply) }, $"{each.Target.Id.Prefix}  {Content.Shown(each.Reply)}");
+                    call.Output.Line(new { Node = result.Target.Id, Reply = Content.ToJsonValue(result.Reply) }, $"{result.Target.Id.Prefix}  {Content.ToDisplayText(result.Reply)}");
                 }
                 else
                 {
                     failures++;
-                    call.Output.Line(new { Node = each.Target.Id, Error = each.Error!.Message }, $"{each.Target.Id.Prefix}  failed: {each.Error.Message}");
+                    call.Output.Line(new { Node = result.Target.Id, Error = result.Error!.Message }, $"{result.Target.Id.Prefix}  failed: {result.Error.Message}");
                 }
             }
 

@@ -8,7 +8,7 @@ internal static class SendVerb
 {
     public static Command Create()
     {
-        var (type, content, recipients, options) = (MessageType.Argument(), new Content(), new Recipients(), new MessageOptions(canBeLost: true));
+        var (type, content, recipients, options) = (MessageType.Argument(), new Content(), new Recipients(), new MessageOptions(allowBestEffort: true));
         var verb = new Verb(
             "send",
             "Send a message to members, and show the outcome for each.",

@@ -22,9 +22,9 @@ internal static class ShellVerb
         async Task<int> RunAsync(Call call)
         {
             var node = call.Get(isMember) ? await call.Nodes.StartMemberAsync(static _ => { }, static _ => { }, call.Token) : await call.JoinAsync();
-            var commands = GossipCommand.Commands(call.Invocation.Settings, isShell: true);
-            var editor = new LineEditor(static () => Console.ReadKey(intercept: true), call.Terminal.Output, call.Terminal.Width ?? Terminal.UsualWidth, (line, position) => Complete(node, commands, line, position));
-            call.Output.Hint($"Members of cluster '{call.Nodes.ClusterName}': {Names.Members(node).Count(static member => member.IsPresent)}. `--help` lists the commands, `exit` ends the shell.");
+            var commands = GossipCommand.CreateRootCommand(call.Invocation.Settings, isShell: true);
+            var editor = new LineEditor(static () => Console.ReadKey(intercept: true), call.Terminal.Output, call.Terminal.Width ?? Terminal.DefaultWidth, (line, position) => Complete(node, commands, line, position));
+            call.Output.Hint($"Members of cluster '{call.Nodes.ClusterName}': {MemberHelpers.Members(node).Count(static member => member.IsPresent)}. `--help` lists the commands, `exit` ends the shell.");
             var exitCode = ExitCode.Success;
             while (!call.Token.IsCancellationRequested && await ReadAsync(call, editor) is { } line and not ("exit" or "quit"))
             {
@@ -72,7 +72,7 @@ internal static class ShellVerb
     {
         var before = line[..(line.LastIndexOf(' ') + 1)].TrimEnd();
         return before == "explain" || before.EndsWith(" --node", StringComparison.Ordinal) || before.EndsWith(" -n", StringComparison.Ordinal)
-            ? Names.Members(node).Select(static member => member.Id.Prefix)
-            : CompletionVerb.Words(commands, line, position);
+            ? MemberHelpers.Members(node).Select(static member => member.Id.Prefix)
+            : CompletionVerb.GetCompletions(commands, line, position);
     }
 }

@@ -28,7 +28,7 @@ internal static class StoreVerb
                 throw new ToolException(ExitCode.Failed, $"The store has no key '{call.Get(key)}'.");
             }
 
-            call.Output.Line(Entry.Of(entry), Content.Shown(entry.Value));
+            call.Output.Line(Entry.Of(entry), Content.ToDisplayText(entry.Value));
             return ExitCode.Success;
         }
     }
@@ -38,7 +38,7 @@ internal static class StoreVerb
         var (key, content) = (Key(), new Content());
         var version = new Option<long?>("--if-version") { Description = "Only if the key still has this version", HelpName = "VERSION" };
         var absent = new Option<bool>("--if-absent") { Description = "Only if there is no such key" };
-        var life = CommonOptions.Duration("--ttl", "Remove the key after this time");
+        var timeToLive = CommonOptions.Duration("--ttl", "Remove the key after this time");
         var verb = new Verb(
             "set",
             "Set the value of a key.",
@@ -52,13 +52,13 @@ internal static class StoreVerb
         content.AddTo(verb);
         verb.Add(version);
         verb.Add(absent);
-        verb.Add(life);
+        verb.Add(timeToLive);
         return verb;
 
         async Task<int> RunAsync(Call call)
         {
             var value = await content.ReadAsync(call);
-            var options = new SetOptions { IfVersion = call.Get(version), IfAbsent = call.Get(absent), TimeToLive = call.Get(life) };
+            var options = new SetOptions { IfVersion = call.Get(version), IfAbsent = call.Get(absent), TimeToLive = call.Get(timeToLive) };
             var entry = await (await call.JoinForTableAsync()).Store.SetAsync(call.Get(key), value, options, call.Token)
                 ?? throw new ToolException(ExitCode.Failed, $"The condition was not met, so '{call.Get(key)}' was not changed.");
             call.Output.Line(Entry.Of(entry), string.Create(CultureInfo.InvariantCulture, $"version {entry.Version}"));
@@ -125,9 +125,9 @@ internal static class StoreVerb
         async Task<int> RunAsync(Call call)
         {
             var store = (await call.JoinForTableAsync()).Store;
-            await foreach (var change in store.WatchAsync(call.Get(prefix), cancellationToken: call.RunOn()))
+            await foreach (var change in store.WatchAsync(call.Get(prefix), cancellationToken: call.RunUntilCancelled()))
             {
-                call.Output.Line(change.Entry is { } entry ? Entry.Of(entry) : new Entry(change.Key, null, null), $"{change.Key}  {(change.Entry is { } present ? Content.Shown(present.Value) : "(removed)")}");
+                call.Output.Line(change.Entry is { } entry ? Entry.Of(entry) : new Entry(change.Key, null, null), $"{change.Key}  {(change.Entry is { } current ? Content.ToDisplayText(current.Value) : "(removed)")}");
             }
 
             return ExitCode.Success;
@@ -140,6 +140,6 @@ internal static class StoreVerb
 
     private sealed record Entry(string Key, long? Version, object? Value)
     {
-        public static Entry Of(StoreEntry entry) => new(entry.Key, entry.Version, Content.Value(entry.Value));
+        public static Entry Of(StoreEntry entry) => new(entry.Key, entry.Version, Content.ToJsonValue(entry.Value));
     }
 }

@@ -19,10 +19,10 @@ internal static class TableVerb
 
     private static Verb Status()
     {
-        var coordination = Coordination();
+        var locksOption = LocksOption();
         return new Verb("status", "Show which members vote on the table, and whether a majority of them is available.", RunAsync, "gossip table status", "gossip table status --locks --json")
         {
-            coordination,
+            locksOption,
         };
 
         async Task<int> RunAsync(Call call)
@@ -31,7 +31,7 @@ internal static class TableVerb
             string? problem = null;
             try
             {
-                if (call.Get(coordination))
+                if (call.Get(locksOption))
                 {
                     // Locks and the store have their own voters, which a node discovers only when it first uses a lock or the store.
                     await node.Locks.ListAsync(cancellationToken: call.Token);
@@ -46,10 +46,10 @@ internal static class TableVerb
                 problem = e.Message; // the status says which voters are missing
             }
 
-            var status = (call.Get(coordination) ? await node.GetCoordinationStatusAsync(call.Token) : await node.GetTableStatusAsync(call.Token))
-                ?? throw (problem is null ? UnusedCoordination() : new ToolException(ExitCode.Unavailable, problem));
+            var status = (call.Get(locksOption) ? await node.GetCoordinationStatusAsync(call.Token) : await node.GetTableStatusAsync(call.Token))
+                ?? throw (problem is null ? CoordinationNotUsedError() : new ToolException(ExitCode.Unavailable, problem));
             call.Output.Line(status, $"{(status.HasQuorum ? "A majority is available." : "There is no majority.")} {status.Diagnosis}".TrimEnd());
-            call.Output.Text(
+            call.Output.TableIfText(
                 status.Acceptors,
                 new("VOTER", static voter => voter.Node.Prefix),
                 new("ADDRESS", static voter => voter.Address?.ToString()),
@@ -69,7 +69,7 @@ internal static class TableVerb
         {
             var table = await (await call.JoinForTableAsync()).Table.ReadAllAsync(call.Token);
             call.Output.Table(
-                [.. table.Rows.Select(static row => new { row.Key, row.Etag, row.IsTerminal, row.Heartbeat, Value = Shown(row.Value.Span) })],
+                [.. table.Rows.Select(static row => new { row.Key, row.Etag, row.IsTerminal, row.Heartbeat, Value = FormatValue(row.Value.Span) })],
                 new("KEY", static row => row.Key),
                 new("HEARTBEAT", static row => row.Heartbeat?.ToString("u", CultureInfo.InvariantCulture)),
                 new("FINAL", static row => row.IsTerminal ? "yes" : ""),
@@ -80,8 +80,8 @@ internal static class TableVerb
 
     private static Verb Recover()
     {
-        var coordination = Coordination();
-        var isDecided = new Option<bool>("--yes") { Description = "Perform the recovery. Without this option, the surviving copies are only listed" };
+        var locksOption = LocksOption();
+        var confirm = new Option<bool>("--yes") { Description = "Perform the recovery. Without this option, the surviving copies are only listed" };
         return new Verb(
             "recover",
             "Restore the table from its latest surviving copy after a majority of its voters is permanently lost.",
@@ -89,23 +89,23 @@ internal static class TableVerb
             "gossip table recover",
             "gossip table recover --yes")
         {
-            coordination, isDecided,
+            locksOption, confirm,
         };
 
         async Task<int> RunAsync(Call call)
         {
             // Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a
             // voter. Without --yes, the copies are only listed, which a client can do.
-            var node = call.Get(isDecided)
+            var node = call.Get(confirm)
                 ? await call.OwnNodes.StartMemberAsync(static options => options.Table!.Votes = true, static _ => { }, call.Token)
                 : await call.JoinForTableAsync();
-            if (call.Get(coordination))
+            if (call.Get(locksOption))
             {
-                await UseCoordinationAsync(call, node);
+                await EnsureCoordinationStartedAsync(call, node);
             }
 
-            TableRecovery Recovery() => call.Get(coordination) ? node.CoordinationRecovery : node.TableRecovery;
-            if (!call.Get(isDecided))
+            TableRecovery Recovery() => call.Get(locksOption) ? node.CoordinationRecovery : node.TableRecovery;
+            if (!call.Get(confirm))
             {
                 call.Output.Table(
                     await RetryAsync(call, async () => await Recovery().SurveyAsync(call.Token)),
@@ -119,7 +119,7 @@ internal static class TableVerb
             }
 
             var succession = await RetryAsync(call, () => Recovery().RecoverAsync(call.Token));
-            call.Output.Line(succession, $"{(call.Get(coordination) ? "The locks and the store continue" : "The table continues")} as {succession.Successor}.");
+            call.Output.Line(succession, $"{(call.Get(locksOption) ? "The locks and the store continue" : "The table continues")} as {succession.Successor}.");
             return ExitCode.Success;
         }
     }
@@ -128,7 +128,7 @@ internal static class TableVerb
     /// Lists the locks once, so that the node discovers the voters of the locks and the store. The node cannot run a recovery or list the
     /// surviving copies before that.
     /// </summary>
-    private static async Task UseCoordinationAsync(Call call, GossipNode node)
+    private static async Task EnsureCoordinationStartedAsync(Call call, GossipNode node)
     {
         try
         {
@@ -141,24 +141,24 @@ internal static class TableVerb
 
         if (await node.GetCoordinationStatusAsync(call.Token) is null)
         {
-            throw UnusedCoordination();
+            throw CoordinationNotUsedError();
         }
     }
 
-    private static ToolException UnusedCoordination() => new(ExitCode.Failed, "No node has used a lock or the store yet.");
+    private static ToolException CoordinationNotUsedError() => new(ExitCode.Failed, "No node has used a lock or the store yet.");
 
     /// <summary>
     /// Retries a recovery, or a listing of the surviving copies, until the timeout. Both are refused while the tool's newly started node is still learning
     /// which table exists and which voters are lost.
     /// </summary>
-    private static async Task<T> RetryAsync<T>(Call call, Func<Task<T>> recover)
+    private static async Task<T> RetryAsync<T>(Call call, Func<Task<T>> operation)
     {
         var start = TimeProvider.System.GetTimestamp();
         while (true)
         {
             try
             {
-                return await recover();
+                return await operation();
             }
             catch (TableRecoveryException) when (TimeProvider.System.GetElapsedTime(start) < call.Timeout)
             {
@@ -167,8 +167,8 @@ internal static class TableVerb
         }
     }
 
-    private static Option<bool> Coordination() => new("--locks") { Description = "Act on the locks and the store, which have their own voters" };
+    private static Option<bool> LocksOption() => new("--locks") { Description = "Act on the locks and the store, which have their own voters" };
 
     /// <summary>Formats a value as text if it is valid UTF-8, otherwise as base64.</summary>
-    private static string Shown(ReadOnlySpan<byte> value) => Utf8.IsValid(value) ? Encoding.UTF8.GetString(value) : Convert.ToBase64String(value);
+    private static string FormatValue(ReadOnlySpan<byte> value) => Utf8.IsValid(value) ? Encoding.UTF8.GetString(value) : Convert.ToBase64String(value);
 }

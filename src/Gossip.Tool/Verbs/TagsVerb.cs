@@ -12,7 +12,7 @@ internal static class TagsVerb
         Change("remove", "Remove tags.", static (update, tag) => update.RemoveTag(tag), "gossip tags remove canary --node 8b1c"),
     };
 
-    public static Option<string> Node() => new("--node", "-n") { Description = "The node. Default: the member that the tool runs", HelpName = "NODE" };
+    public static Option<string> NodeOption() => new("--node", "-n") { Description = "The node. Default: the member that the tool runs", HelpName = "NODE" };
 
     private static Verb List()
     {
@@ -32,7 +32,7 @@ internal static class TagsVerb
     private static Verb Change(string name, string description, Func<NodeUpdate, string, NodeUpdate> change, string example)
     {
         var tags = new Argument<string[]>("TAG") { Description = "The tags", Arity = ArgumentArity.OneOrMore };
-        var node = Node();
+        var node = NodeOption();
         return new Verb(name, description, call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(tags), tag => change(update, tag))), example)
         {
             tags, node,

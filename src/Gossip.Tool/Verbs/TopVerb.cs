@@ -6,7 +6,7 @@ namespace Gossip.Tool;
 /// <summary>Shows the load of the members as it changes.</summary>
 internal static class TopVerb
 {
-    private static readonly TimeSpan UsualPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DefaultPeriod = TimeSpan.FromSeconds(2);
 
     public static Command Create()
     {
@@ -27,9 +27,9 @@ internal static class TopVerb
         async Task<int> RunAsync(Call call)
         {
             var node = await call.JoinAsync();
-            using var timer = new PeriodicTimer(call.Get(period) ?? UsualPeriod);
+            using var timer = new PeriodicTimer(call.Get(period) ?? DefaultPeriod);
             var last = await MeasureAsync(node, call.Token);
-            while (await timer.WaitForNextTickAsync(call.Get(once) ? call.Token : call.RunOn()))
+            while (await timer.WaitForNextTickAsync(call.Get(once) ? call.Token : call.RunUntilCancelled()))
             {
                 var next = await MeasureAsync(node, call.Token);
                 call.Output.Redraw(
@@ -37,13 +37,13 @@ internal static class TopVerb
                     new("NODE", static row => row.Node.Prefix),
                     new("ADDRESS", static row => row.Address),
                     new("STATE", static row => row.State.ToString()),
-                    new("LOAD", static row => Number(row.Load)),
-                    new("IN/S", static row => Number(row.Received)),
-                    new("OUT/S", static row => Number(row.Sent)),
-                    new("RUNNING", static row => Number(row.Activity?.HandlersRunning)),
-                    new("WAITING", static row => Number(row.Activity?.MessagesWaiting)),
-                    new("ERRORS", static row => Number(row.Activity?.HandlerErrors)),
-                    new("ANSWER", static row => row.Activity is null ? "none" : $"{Number(row.Milliseconds)} ms"),
+                    new("LOAD", static row => FormatNumber(row.Load)),
+                    new("IN/S", static row => FormatNumber(row.Received)),
+                    new("OUT/S", static row => FormatNumber(row.Sent)),
+                    new("RUNNING", static row => FormatNumber(row.Activity?.HandlersRunning)),
+                    new("WAITING", static row => FormatNumber(row.Activity?.MessagesWaiting)),
+                    new("ERRORS", static row => FormatNumber(row.Activity?.HandlerErrors)),
+                    new("ANSWER", static row => row.Activity is null ? "none" : $"{FormatNumber(row.Milliseconds)} ms"),
                     new("TAGS", static row => row.Tags));
                 if (call.Get(once))
                 {
@@ -57,11 +57,11 @@ internal static class TopVerb
         }
     }
 
-    private static string Number(double? value) => value?.ToString("0.##", CultureInfo.InvariantCulture) ?? "";
+    private static string FormatNumber(double? value) => value?.ToString("0.##", CultureInfo.InvariantCulture) ?? "";
 
     private static async Task<Dictionary<NodeInstance, Sample>> MeasureAsync(GossipNode node, CancellationToken cancellationToken)
     {
-        var samples = await Task.WhenAll(Names.Members(node).Where(static member => member.IsPresent).Select(async member =>
+        var samples = await Task.WhenAll(MemberHelpers.Members(node).Where(static member => member.IsPresent).Select(async member =>
         {
             var start = TimeProvider.System.GetTimestamp();
             return new Sample(member, await node.GetActivityAsync(member.Id, cancellationToken), start, TimeProvider.System.GetElapsedTime(start));
@@ -74,19 +74,19 @@ internal static class TopVerb
 
     private sealed record Row(NodeId Node, string Address, MemberState State, double? Load, double? Received, double? Sent, double Milliseconds, NodeActivity? Activity, string Tags)
     {
-        public static Row Of(Sample now, Sample? before, string key)
+        public static Row Of(Sample current, Sample? previous, string key)
         {
-            var seconds = before is null ? 0 : TimeProvider.System.GetElapsedTime(before.Time, now.Time).TotalSeconds;
+            var seconds = previous is null ? 0 : TimeProvider.System.GetElapsedTime(previous.Time, current.Time).TotalSeconds;
             return new Row(
-                now.Member.Id,
-                Names.Address(now.Member),
-                now.Member.State,
-                now.Member.Metadata.TryConvert(key, out double load) ? load : null,
-                Rate(now.Activity?.MessagesReceived - before?.Activity?.MessagesReceived),
-                Rate(now.Activity?.MessagesSent - before?.Activity?.MessagesSent),
-                now.RoundTrip.TotalMilliseconds,
-                now.Activity,
-                Names.Tags(now.Member));
+                current.Member.Id,
+                MemberHelpers.Address(current.Member),
+                current.Member.State,
+                current.Member.Metadata.TryConvert(key, out double load) ? load : null,
+                Rate(current.Activity?.MessagesReceived - previous?.Activity?.MessagesReceived),
+                Rate(current.Activity?.MessagesSent - previous?.Activity?.MessagesSent),
+                current.RoundTrip.TotalMilliseconds,
+                current.Activity,
+                MemberHelpers.Tags(current.Member));
 
             double? Rate(long? count) => seconds > 0 ? count / seconds : null;
         }

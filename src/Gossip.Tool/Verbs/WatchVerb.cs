@@ -16,14 +16,14 @@ internal static class WatchVerb
         async Task<int> RunAsync(Call call)
         {
             var node = await call.JoinAsync();
-            await foreach (var change in node.WatchAsync(call.RunOn()))
+            await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
             {
                 var (before, after) = (change.Previous, change.Current);
-                var differences = Differences(before, after).Where(difference => call.Get(key) is not { } only || difference.Name == only).ToList();
-                if ((!change.Member.IsLocal || Names.IsMember(node)) && (call.Get(key) is null || differences.Count > 0))
+                var differences = Differences(before, after).Where(difference => call.Get(key) is not { } keyFilter || difference.Name == keyFilter).ToList();
+                if ((!change.Member.IsLocal || MemberHelpers.IsMember(node)) && (call.Get(key) is null || differences.Count > 0))
                 {
                     call.Output.Line(
-                        new { Time = TimeProvider.System.GetUtcNow(), change.Kind, Node = change.Member.Id, Address = Names.Address(change.Member), Before = before?.State, After = after?.State, Changes = differences },
+                        new { Time = TimeProvider.System.GetUtcNow(), change.Kind, Node = change.Member.Id, Address = MemberHelpers.Address(change.Member), Before = before?.State, After = after?.State, Changes = differences },
                         $"{TimeProvider.System.GetLocalNow():T}  {change.Member.Id.Prefix}  {change.Kind}  {(before?.State == after?.State || before is null || after is null ? $"{change.Member.State}" : $"{before.State} → {after.State}")}  {string.Join(' ', differences)}");
                 }
             }
@@ -43,13 +43,13 @@ internal static class WatchVerb
             yield return new Difference(tag, IsTag: true, before?.HasTag(tag) == true ? "tag" : null, after?.HasTag(tag) == true ? "tag" : null);
         }
 
-        var (old, present) = (before?.Metadata ?? MetadataMap.Empty, after?.Metadata ?? MetadataMap.Empty);
-        foreach (var key in old.Keys.Union(present.Keys, StringComparer.Ordinal))
+        var (oldMetadata, newMetadata) = (before?.Metadata ?? MetadataMap.Empty, after?.Metadata ?? MetadataMap.Empty);
+        foreach (var key in oldMetadata.Keys.Union(newMetadata.Keys, StringComparer.Ordinal))
         {
-            var (was, now) = (old.TryGetValue(key, out MetadataValue last) ? last.ToString() : null, present.TryGetValue(key, out MetadataValue next) ? next.ToString() : null);
-            if (was != now)
+            var (oldText, newText) = (oldMetadata.TryGetValue(key, out MetadataValue oldValue) ? oldValue.ToString() : null, newMetadata.TryGetValue(key, out MetadataValue newValue) ? newValue.ToString() : null);
+            if (oldText != newText)
             {
-                yield return new Difference(key, IsTag: false, was, now);
+                yield return new Difference(key, IsTag: false, oldText, newText);
             }
         }
     }

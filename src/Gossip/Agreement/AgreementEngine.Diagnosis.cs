@@ -6,27 +6,27 @@ namespace Gossip.Agreement;
 internal sealed partial class AgreementEngine
 {
     /// <summary>Describes what prevents this node's changes from being decided, and what to do.</summary>
-    public string Diagnosis(long now)
+    public string DescribeUnavailability(long now)
     {
         if (Configuration is not { } configuration)
         {
-            return $"This node knows no {_setup.Name} yet: {WaitsFor}.";
+            return $"This node knows no {_setup.Name} yet: {WaitReason}.";
         }
 
-        if (_loss.IsProven || _loss.IsSettled)
+        if (_lossMonitor.IsProven || _lossMonitor.IsFinal)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
                 $"A majority of the {_setup.Name}'s voters ({string.Join(", ", configuration.Acceptors.Select(AddressOf))}) is lost for good, and a successor must be created: ")
-                + $"{(_loss.IsSettled ? WaitsFor : _loss.WaitsFor)}.";
+                + $"{(_lossMonitor.IsFinal ? WaitReason : _lossMonitor.WaitReason)}.";
         }
 
         // Ignore this node's failed store when deciding whether to advise a restart of voters. The description of that failure has its own remedy.
-        var adviseOnOwn = IsVoter && IsRetired ? 1 : 0;
+        var ownFailedStoreCount = IsVoter && HasStoreFailed ? 1 : 0;
         List<string> missing = [];
         foreach (var voter in configuration.Acceptors)
         {
-            if (Diagnose(voter, now) is (not TableAcceptorState.Serving, var trouble))
+            if (DiagnoseVoter(voter, now) is (not TableAcceptorState.Serving, var trouble))
             {
                 missing.Add(trouble);
             }
@@ -36,16 +36,16 @@ internal sealed partial class AgreementEngine
             CultureInfo.InvariantCulture,
             $"{configuration.Majority} of {configuration.Acceptors.Length} voters must answer ({string.Join(", ", configuration.Acceptors.Select(AddressOf))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
-            + (configuration.Acceptors.Length - missing.Count + adviseOnOwn >= configuration.Majority ? "" : $" Start the missing voters again. If they are lost for good, recover the {_setup.Name} on a node that votes ({nameof(GossipNode)}.{_setup.Recovery}).");
+            + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount >= configuration.Majority ? "" : $" Start the missing voters again. If they are lost for good, recover the {_setup.Name} on a node that votes ({nameof(GossipNode)}.{_setup.RecoveryPropertyName}).");
     }
 
     /// <summary>Gets the state of a voter as this node sees it, and a description of its problem, if any.</summary>
-    public (TableAcceptorState State, string Trouble) Diagnose(AcceptorId voter, long now)
+    public (TableAcceptorState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now)
     {
         if (voter == _setup.Acceptor)
         {
-            return IsRetired ? (TableAcceptorState.Lost, _storeTrouble)
-                : HasGivenUp ? (TableAcceptorState.Lost, "this node's own store votes for a successor that does not exist yet")
+            return HasStoreFailed ? (TableAcceptorState.Lost, _storeTrouble)
+                : HasLeftRegister ? (TableAcceptorState.Lost, "this node's own store votes for a successor that does not exist yet")
                 : IsLeading && _proposer.Responses.IsSilent(voter, now, _setup.VoterTiming.SilenceTimeout) ? (TableAcceptorState.Silent, "this node's own disk does not answer")
                 : (TableAcceptorState.Serving, "");
         }

@@ -14,11 +14,11 @@ internal sealed partial class AgreementEngine
             return;
         }
 
-        if (origin.IsFirst && origin.Configuration.Contains(_setup.Acceptor))
+        if (origin.HasInitialVoters && origin.Configuration.Contains(_setup.Acceptor))
         {
-            var first = origin.First(_setup.Format.Empty);
-            var record = _handle(new Install(Ballot.None, first) { Register = first.Id(default), To = _setup.Acceptor }, out _);
-            _outbox.Replies.Add(new GatedReply(default, null, record, record is null ? null : _acceptor.Checkpoint()));
+            var first = origin.CreateInitialValue(_setup.Format.Empty);
+            var record = _handle(new Install(Ballot.None, first) { Register = first.GetRegisterId(default), To = _setup.Acceptor }, out _);
+            _outbox.Replies.Add(new GatedReply(default, null, record, record is null ? null : _acceptor.CreateCheckpoint()));
             FollowAcceptor(now);
         }
 

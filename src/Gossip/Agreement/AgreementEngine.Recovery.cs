@@ -25,25 +25,25 @@ internal sealed partial class AgreementEngine
 
     private void Survey(long now, long ticket, bool recovers)
     {
-        var refusal = _survey is not null ? "another survey is running on this node" : Refusal(now, recovers);
+        var refusal = _survey is not null ? "another survey is running on this node" : GetRefusalReason(now, recovers);
         if (refusal is not null)
         {
             _outbox.Surveys.Add(new RegisterSurvey(ticket, Lineage, [], refusal));
             return;
         }
 
-        _survey = (ticket, new RegisterCopySearch(Lineage.Incarnation, ++_lastSearch, _setup.SuccessionTiming, DescribeCopy(now, Lineage.Incarnation, withValue: true)), recovers);
+        _survey = (ticket, new RegisterCopySearch(Lineage.Incarnation, ++_lastSearchTag, _setup.SuccessionTiming, DescribeCopy(now, Lineage.Incarnation, withValue: true)), recovers);
         _nextCheck = now;
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Gets the reason why a survey or recovery is currently not possible, or null if it is possible.</summary>
-    private string? Refusal(long now, bool recovers) => Lineage.IsNone ? $"this node does not know of any {_setup.Name} to recover"
+    private string? GetRefusalReason(long now, bool recovers) => Lineage.IsNone ? $"this node does not know of any {_setup.Name} to recover"
         : recovers && !_voterSelection.OffersVote ? $"this node does not vote, or its store failed: recover the {_setup.Name} on a node that votes"
         : recovers && IsQuorate ? "a majority of the voters is present, so there is nothing to recover"
-        : recovers && _loss.ProvenFor(now) is { } time && time < _setup.SuccessionTiming.RecoveryDelay ? string.Create(
+        : recovers && _lossMonitor.ProvenFor(now) is { } time && time < _setup.SuccessionTiming.RecoveryDelay ? string.Create(
             CultureInfo.InvariantCulture,
-            $"a recovery could create a second successor, because the bootstrap nodes are about to create one ({(_loss.IsSettled ? WaitsFor : _loss.WaitsFor)}); try again in {(_setup.SuccessionTiming.RecoveryDelay - time).TotalSeconds:0} s")
+            $"a recovery could create a second successor, because the bootstrap nodes are about to create one ({(_lossMonitor.IsFinal ? WaitReason : _lossMonitor.WaitReason)}); try again in {(_setup.SuccessionTiming.RecoveryDelay - time).TotalSeconds:0} s")
         : null;
 
     private void CheckSurvey(long now)
@@ -54,26 +54,26 @@ internal sealed partial class AgreementEngine
         }
 
         var best = survey.Search.Update(now, _peers.Values, _outbox.Requests, survey.Recovers);
-        if (!survey.Search.IsSurveyed || (survey.Recovers && best is null))
+        if (!survey.Search.IsSurveyComplete || (survey.Recovers && best is null))
         {
             return;
         }
 
-        if (Refusal(now, survey.Recovers) is { } refusal)
+        if (GetRefusalReason(now, survey.Recovers) is { } refusal)
         {
-            EndSurvey(refusal); // missing voters may have come back during the survey
+            AbortSurvey(refusal); // missing voters may have come back during the survey
             return;
         }
 
         if (best is { Value: null })
         {
-            EndSurvey($"no reachable member has a copy of the {_setup.Name}, so a recovery would create an empty one: start the members that have a copy, or stop all nodes and start a new cluster");
+            AbortSurvey($"no reachable member has a copy of the {_setup.Name}, so a recovery would create an empty one: start the members that have a copy, or stop all nodes and start a new cluster");
             return;
         }
 
-        if (best is not null && !TryRecoverAlone(now, Inherit(best, survey.Search.Height)))
+        if (best is not null && !TryRecoverAlone(now, CreateSuccessorContent(best, survey.Search.Height)))
         {
-            EndSurvey($"this node's store belongs to a different {_setup.Name}: run the recovery on another node");
+            AbortSurvey($"this node's store belongs to a different {_setup.Name}: run the recovery on another node");
             return;
         }
 
@@ -82,7 +82,7 @@ internal sealed partial class AgreementEngine
     }
 
     /// <summary>Ends the running survey, if any, without a result.</summary>
-    private void EndSurvey(string refusal)
+    private void AbortSurvey(string refusal)
     {
         if (_survey is { } survey)
         {
@@ -100,7 +100,7 @@ internal sealed partial class AgreementEngine
             return false;
         }
 
-        _recovery = (list, Child(), content);
+        _recovery = (list, CreateSuccessorLineage(), content);
         _outbox.Events.Add(new AgreementEvent(AgreementEventKind.Recovering, $"{Lineage}, starting from {content.Source}"));
         ContinueRecovery(now);
         return true;
@@ -132,6 +132,6 @@ internal sealed partial class AgreementEngine
 /// <summary>The result of a survey: the copies of a register that the reachable members have.</summary>
 /// <param name="Ticket">The number of the request.</param>
 /// <param name="Lineage">The register.</param>
-/// <param name="Told">The copies that the members reported, latest first.</param>
+/// <param name="Copies">The copies that the members reported, latest first.</param>
 /// <param name="Refusal">The reason why there is no result, or null.</param>
-internal sealed record RegisterSurvey(long Ticket, Lineage Lineage, System.Collections.Immutable.ImmutableArray<RegisterCopy> Told, string? Refusal);
+internal sealed record RegisterSurvey(long Ticket, Lineage Lineage, System.Collections.Immutable.ImmutableArray<RegisterCopy> Copies, string? Refusal);

@@ -6,17 +6,17 @@ namespace Gossip.Agreement;
 /// </content>
 internal sealed partial class AgreementEngine
 {
-    private Configuration? _noted;
-    private long _missedAt = long.MinValue;
+    private Configuration? _recordedConfiguration;
+    private long _takeoverRequestedAt = long.MinValue;
 
     /// <summary>Follows the epoch that this node's own acceptor has recorded.</summary>
     private void FollowAcceptor(long now)
     {
-        if (_acceptor.Followed is { } followed)
+        if (_acceptor.FollowedRegister is { } followed)
         {
             Follow(now, followed.Lineage, followed.Configuration, source: null); // this node uses that register without voting in it
         }
-        else if (_acceptor.Before is { } before)
+        else if (_acceptor.PreviousValue is { } before)
         {
             Follow(now, before.Lineage, before.Configuration, source: null); // the store votes for a successor that does not exist yet
         }
@@ -30,7 +30,7 @@ internal sealed partial class AgreementEngine
         {
             Follow(now, value.Lineage, value.Configuration, source: null);
         }
-        else if (Lineage.IsNone || HasGivenUp)
+        else if (Lineage.IsNone || HasLeftRegister)
         {
             _proposer.Follow(now, _acceptor.Register, value.Configuration, null);
         }
@@ -45,25 +45,25 @@ internal sealed partial class AgreementEngine
         }
 
         var isFirst = Lineage.IsNone;
-        var isOther = !isFirst && lineage.Incarnation != Lineage.Incarnation;
-        if (isOther && !MayFollow(lineage, configuration, source))
+        var isOtherRegister = !isFirst && lineage.Incarnation != Lineage.Incarnation;
+        if (isOtherRegister && !TryPrepareSwitch(lineage, configuration, source))
         {
             return;
         }
 
-        if (!isFirst && !isOther && configuration.Epoch <= _client.Register.Epoch)
+        if (!isFirst && !isOtherRegister && configuration.Epoch <= _client.Register.Epoch)
         {
             return;
         }
 
-        if (isOther && _acceptor.Leave(lineage, configuration) is { } record)
+        if (isOtherRegister && _acceptor.Leave(lineage, configuration) is { } record)
         {
-            _outbox.Replies.Add(new GatedReply(default, null, record, _acceptor.Checkpoint()));
+            _outbox.Replies.Add(new GatedReply(default, null, record, _acceptor.CreateCheckpoint()));
         }
 
         Lineage = lineage;
         OnEpochChanged(now, new RegisterId(lineage.Incarnation, configuration.Epoch), configuration);
-        if (isFirst || isOther)
+        if (isFirst || isOtherRegister)
         {
             _outbox.Events.Add(new AgreementEvent(AgreementEventKind.Joined, lineage.ToString()));
         }
@@ -75,28 +75,28 @@ internal sealed partial class AgreementEngine
     /// </summary>
     private void RecordRegister()
     {
-        if (_setup.IsDurable && !Lineage.IsNone && !ReferenceEquals(_noted, Configuration))
+        if (_setup.IsDurable && !Lineage.IsNone && !ReferenceEquals(_recordedConfiguration, Configuration))
         {
-            _noted = Configuration;
+            _recordedConfiguration = Configuration;
             if (_acceptor.Join(Lineage, Configuration!) is { } record)
             {
-                _outbox.Replies.Add(new GatedReply(default, null, record, _acceptor.Checkpoint()));
+                _outbox.Replies.Add(new GatedReply(default, null, record, _acceptor.CreateCheckpoint()));
             }
         }
     }
 
     private void OnEpochChanged(long now, RegisterId register, Configuration configuration)
     {
-        _followed = register;
+        _followedEpoch = register;
         _proposer.Follow(now, register, configuration, null);
         _client.Follow(now, register, configuration);
-        _dueSince = long.MaxValue;
-        RemoveOtherResponses();
+        _coordinatorNeededSince = long.MaxValue;
+        PruneResponses();
         _outbox.Events.Add(new AgreementEvent(AgreementEventKind.EpochChanged, configuration.ToString()));
     }
 
     /// <summary>Stops tracking unanswered requests to acceptors that are not voters and cannot become voters.</summary>
-    private void RemoveOtherResponses() => _proposer.Responses.Keep(acceptor =>
+    private void PruneResponses() => _proposer.Responses.RetainWhere(acceptor =>
         _proposer.Configuration?.Contains(acceptor) == true
         || Configuration?.Contains(acceptor) == true
         || _peers.GetValueOrDefault(acceptor.Node)?.Notice?.Store == acceptor.Store);
@@ -116,44 +116,44 @@ internal sealed partial class AgreementEngine
             Follow(now, next.Lineage, next.Configuration, source: null); // this node created the successor
         }
 
-        if (_proposer.Configuration is { } proposed && IsLater(_proposer.Register))
+        if (_proposer.Configuration is { } proposerConfiguration && IsLater(_proposer.Register))
         {
-            OnEpochChanged(now, _proposer.Register, proposed);
+            OnEpochChanged(now, _proposer.Register, proposerConfiguration);
         }
-        else if (_client.Configuration is { } asked && IsLater(_client.Register))
+        else if (_client.Configuration is { } clientConfiguration && IsLater(_client.Register))
         {
-            OnEpochChanged(now, _client.Register, asked);
+            OnEpochChanged(now, _client.Register, clientConfiguration);
         }
 
-        if (Lineage.IsNone && _followed.Epoch > 0)
+        if (Lineage.IsNone && _followedEpoch.Epoch > 0)
         {
-            Lineage = new Lineage(_followed.Register, Guid.Empty, 0);
+            Lineage = new Lineage(_followedEpoch.Id, Guid.Empty, 0);
             _outbox.Events.Add(new AgreementEvent(AgreementEventKind.Joined, Lineage.ToString()));
         }
     }
 
     private bool IsLater(RegisterId register) =>
-        register.Epoch > _followed.Epoch && (_followed.Register == Guid.Empty || register.Register == _followed.Register);
+        register.Epoch > _followedEpoch.Epoch && (_followedEpoch.Id == Guid.Empty || register.Id == _followedEpoch.Id);
 
     /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
-    private bool IsWatching => Configuration is null || IsVoter || (_departure is not null && !MayStop) || IsLeading || _loss.IsProven || _loss.IsSettled || _survey is not null || _recovery is not null;
+    private bool NeedsPeriodicCheck => Configuration is null || IsVoter || (_shutdown is not null && !MayStop) || IsLeading || _lossMonitor.IsProven || _lossMonitor.IsFinal || _survey is not null || _recovery is not null;
 
     private void CheckRegister(long now)
     {
-        var isFounded = Configuration is not null;
+        var hasRegister = Configuration is not null;
         CheckForLoss(now);
         CheckSurvey(now);
         ContinueRecovery(now);
-        _nextCheck = IsWatching ? now + _setup.VoterTiming.Period.Ticks : long.MaxValue;
-        if (!isFounded)
+        _nextCheck = NeedsPeriodicCheck ? now + _setup.VoterTiming.Period.Ticks : long.MaxValue;
+        if (!hasRegister)
         {
             CheckBootstrap(now);
         }
-        else if (_loss.IsSettled)
+        else if (_lossMonitor.IsFinal)
         {
             CheckForSuccessor(now);
         }
-        else if ((IsVoter || IsLeading) && !_loss.IsProven) // the coordinator keeps checking even after it has been replaced as a voter
+        else if ((IsVoter || IsLeading) && !_lossMonitor.IsProven) // the coordinator keeps checking even after it has been replaced as a voter
         {
             CheckVoters(now, Configuration!);
         }
@@ -169,7 +169,7 @@ internal sealed partial class AgreementEngine
         }
         else if (step == BootstrapStep.Create && !_proposer.IsReconfiguring)
         {
-            _proposer.CreateRegister(now, new Lineage(NextGuid(), Guid.Empty, 0), voters, needed: _bootstrap.Needed);
+            _proposer.CreateRegister(now, new Lineage(NextGuid(), Guid.Empty, 0), voters, needed: _bootstrap.RequiredCount);
         }
     }
 
@@ -183,7 +183,7 @@ internal sealed partial class AgreementEngine
             }
         }
 
-        if (_voterSelection.Choose(now, configuration, Lineage, _peers, _bootstrap.Preferred, _proposer.Responses) is not { } voters)
+        if (_voterSelection.Choose(now, configuration, Lineage, _peers, _bootstrap.PreferredVoters, _proposer.Responses) is not { } voters)
         {
             _proposer.CancelReconfiguration();
             if (LacksCoordinator(now))
@@ -192,7 +192,7 @@ internal sealed partial class AgreementEngine
             }
             else
             {
-                _dueSince = long.MaxValue;
+                _coordinatorNeededSince = long.MaxValue;
             }
 
             return;
@@ -216,8 +216,8 @@ internal sealed partial class AgreementEngine
     /// this voter has not seen a round for a long time.
     /// </summary>
     private bool LacksCoordinator(long now) =>
-        !IsLeading && _acceptor.Value?.State is { } state && _setup.Maintenance?.CoordinatorTimeout(state) is { } patience
-        && (_proposer.LeaderSeenAt + patience.Ticks < now || _peers.GetValueOrDefault(_proposer.Leader.Id) is { IsPresent: false });
+        !IsLeading && _acceptor.Value?.State is { } state && _setup.Maintenance?.CoordinatorTimeout(state) is { } timeout
+        && (_proposer.LeaderSeenAt + timeout.Ticks < now || _peers.GetValueOrDefault(_proposer.Leader.Id) is { IsPresent: false });
 
     /// <summary>
     /// Requests a round at once if the coordinator is unreachable and the state needs a coordinator, so that another voter takes over. Gossip would report
@@ -229,11 +229,11 @@ internal sealed partial class AgreementEngine
     /// </remarks>
     private void ReplaceCoordinator(long now, NodeId node)
     {
-        if (IsVoter && !IsLeading && node == _proposer.Leader.Id && _proposer.LeaderSeenAt > _missedAt
+        if (IsVoter && !IsLeading && node == _proposer.Leader.Id && _proposer.LeaderSeenAt > _takeoverRequestedAt
             && _acceptor.Value?.State is { } state && _setup.Maintenance?.CoordinatorTimeout(state) is not null
             && Configuration!.Acceptors.TakeWhile(voter => voter != _setup.Acceptor).All(voter => voter.Node == node || _peers.GetValueOrDefault(voter.Node)?.IsPresent != true))
         {
-            _missedAt = now;
+            _takeoverRequestedAt = now;
             _client.Change(now, InternalTicket, default, now + _setup.VoterTiming.Period.Ticks);
         }
     }
@@ -244,10 +244,10 @@ internal sealed partial class AgreementEngine
     /// </summary>
     private void RequestCoordinator(long now, Configuration configuration, NodeId silent = default)
     {
-        _dueSince = Math.Min(_dueSince, now);
+        _coordinatorNeededSince = Math.Min(_coordinatorNeededSince, now);
         var rank = _voterSelection.IsLeaving ? 0 : configuration.Acceptors.TakeWhile(voter => voter != _setup.Acceptor)
             .Count(voter => voter.Node != silent && _peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
-        if (now - _dueSince < rank * _setup.VoterTiming.Period.Ticks * 2)
+        if (now - _coordinatorNeededSince < rank * _setup.VoterTiming.Period.Ticks * 2)
         {
             return;
         }
@@ -265,49 +265,49 @@ internal sealed partial class AgreementEngine
     /// <summary>
     /// Completes a call to the engine: passes results between the proposer, the client and the voter selection, and moves their output to the outbox.
     /// </summary>
-    private void Finish(long now)
+    private void ProcessOutput(long now)
     {
         Synchronize(now);
-        while (_proposed.Requests.Count + _proposed.Outcomes.Count + _proposed.Lost.Count + _proposed.Reconfigured.Count > 0)
+        while (_proposerOutbox.Requests.Count + _proposerOutbox.Outcomes.Count + _proposerOutbox.Lost.Count + _proposerOutbox.Reconfigured.Count > 0)
         {
-            foreach (var request in _proposed.Requests)
+            foreach (var request in _proposerOutbox.Requests)
             {
-                Add(request);
+                SendRequest(request);
             }
 
-            foreach (var settled in _proposed.Outcomes)
+            foreach (var outcome in _proposerOutbox.Outcomes)
             {
-                _outbox.Answers.Add(_desk.Answer(settled));
+                _outbox.Answers.Add(_proposalHandler.CreateAnswer(outcome));
             }
 
-            foreach (var lost in _proposed.Lost)
+            foreach (var lost in _proposerOutbox.Lost)
             {
                 _voterSelection.OnLost(lost);
                 FollowLostRegister(now, lost);
             }
 
-            foreach (var (voters, succeeded) in _proposed.Reconfigured)
+            foreach (var (voters, succeeded) in _proposerOutbox.Reconfigured)
             {
                 var kind = succeeded ? AgreementEventKind.Reconfigured : AgreementEventKind.ReconfigurationFailed;
                 _outbox.Events.Add(new AgreementEvent(kind, string.Join(' ', voters)));
             }
 
-            _proposed.Clear();
+            _proposerOutbox.Clear();
             Synchronize(now);
         }
 
-        foreach (var request in _asked.Requests)
+        foreach (var request in _clientOutbox.Requests)
         {
-            Add(request);
+            SendRequest(request);
         }
 
-        _outbox.Proposals.AddRange(_asked.Proposals);
-        _outbox.Results.AddRange(_asked.Results.Where(result => result.Ticket != InternalTicket));
-        _asked.Clear();
+        _outbox.Proposals.AddRange(_clientOutbox.Proposals);
+        _outbox.Results.AddRange(_clientOutbox.Results.Where(result => result.Ticket != InternalTicket));
+        _clientOutbox.Clear();
         RecordCurrentCopy(now);
         RecordRegister();
         CheckShutdown(now);
-        if (IsWatching)
+        if (NeedsPeriodicCheck)
         {
             _nextCheck = Math.Min(_nextCheck, now + _setup.VoterTiming.Period.Ticks);
         }
@@ -319,13 +319,13 @@ internal sealed partial class AgreementEngine
     /// </summary>
     private void FollowLostRegister(long now, AcceptorId lost)
     {
-        if (Lineage.IsNone && _proposer.Opening is { } opening && opening.Configuration.Contains(lost))
+        if (Lineage.IsNone && _proposer.OpeningValue is { } opening && opening.Configuration.Contains(lost))
         {
             Follow(now, opening.Lineage, opening.Configuration, source: null);
         }
     }
 
-    private void Add(AcceptorRequest request)
+    private void SendRequest(AcceptorRequest request)
     {
         var node = request.Register.Epoch == 0 && request is not Stage ? NodeOf(request.To) : request.To.Node;
         if (!node.IsNone)

@@ -16,25 +16,25 @@ internal sealed partial class AgreementEngine
 
     private readonly AgreementSetup _setup;
     private readonly AgreementOutbox _outbox;
-    private readonly ProposerOutbox _proposed = new();
-    private readonly ClientOutbox _asked = new();
+    private readonly ProposerOutbox _proposerOutbox = new();
+    private readonly ClientOutbox _clientOutbox = new();
     private readonly Acceptor _acceptor;
     private readonly AcceptorHandler _handle;
     private readonly Proposer _proposer;
-    private readonly ProposalHandler _desk;
+    private readonly ProposalHandler _proposalHandler;
     private readonly RegisterClient _client;
     private readonly Bootstrap _bootstrap;
     private readonly VoterSelection _voterSelection;
-    private readonly StoreObserver _stores = new();
-    private readonly TurnQueue _turns;
-    private readonly PendingTurns _taker;
+    private readonly StoreObserver _storeObserver = new();
+    private readonly TurnQueue _turnQueue;
+    private readonly PendingTurns _pendingTurns;
     private readonly SeededRandom _random;
     private readonly Dictionary<NodeId, AgreementPeer> _peers = [];
     private string _storeTrouble = "";
     private AgreementNotice? _notice;
-    private RegisterId _followed;
+    private RegisterId _followedEpoch;
     private long _nextCheck;
-    private long _dueSince = long.MaxValue;
+    private long _coordinatorNeededSince = long.MaxValue;
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="acceptor">The node's acceptor, restored from its store.</param>
@@ -44,14 +44,14 @@ internal sealed partial class AgreementEngine
     {
         (_setup, _acceptor, _outbox, _handle) = (setup, acceptor, outbox, handle ?? acceptor.Handle);
         var random = _random = new SeededRandom(setup.RandomSeed);
-        _proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(random.NextUInt64()), _proposed, setup.Maintenance);
-        _desk = new ProposalHandler(_proposer, setup.ProposerTiming);
-        _client = new RegisterClient(setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _asked);
+        _proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(random.NextUInt64()), _proposerOutbox, setup.Maintenance);
+        _proposalHandler = new ProposalHandler(_proposer, setup.ProposerTiming);
+        _client = new RegisterClient(setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _clientOutbox);
         _bootstrap = new Bootstrap(setup, setup.BootstrapTiming);
         _voterSelection = new VoterSelection(setup);
-        _loss = new QuorumLossMonitor(setup.SuccessionTiming);
-        _turns = new TurnQueue(outbox);
-        _taker = new PendingTurns(setup.Self, outbox);
+        _lossMonitor = new QuorumLossMonitor(setup.SuccessionTiming);
+        _turnQueue = new TurnQueue(outbox);
+        _pendingTurns = new PendingTurns(setup.Self, outbox);
     }
 
     /// <summary>The identity of the register that this node uses. None until the node knows a register.</summary>
@@ -68,7 +68,7 @@ internal sealed partial class AgreementEngine
     public bool IsVoter => Configuration?.Contains(_setup.Acceptor) == true;
 
     /// <summary>Whether the voters include a store that this node had before its current one.</summary>
-    private bool HadVote => Configuration?.Acceptors.Any(voter => voter.Node == _setup.Acceptor.Node && voter != _setup.Acceptor) == true;
+    private bool HasLostVoterStore => Configuration?.Acceptors.Any(voter => voter.Node == _setup.Acceptor.Node && voter != _setup.Acceptor) == true;
 
     public Acceptor Acceptor => _acceptor;
 
@@ -76,24 +76,24 @@ internal sealed partial class AgreementEngine
 
     public IReadOnlyDictionary<NodeId, AgreementPeer> Peers => _peers;
 
-    public bool IsRetired => _voterSelection.IsRetired;
+    public bool HasStoreFailed => _voterSelection.HasStoreFailed;
 
     /// <summary>The number of calls that are waiting for an answer.</summary>
-    public int Waiting => _client.Waiting;
+    public int WaitingCount => _client.WaitingCount;
 
     /// <summary>Describes what the bootstrap is waiting for.</summary>
-    public string WaitsFor => ActiveBootstrap.WaitsFor;
+    public string WaitReason => ActiveBootstrap.WaitReason;
 
     /// <summary>The notice that this node announces by gossip. The same instance is returned until its content changes.</summary>
     public AgreementNotice Notice
     {
         get
         {
-            var configuration = IsVoter || _loss.IsSuspected ? Configuration : null;
+            var configuration = IsVoter || _lossMonitor.IsSuspected ? Configuration : null;
             var bootstrapList = ActiveBootstrap.OwnIndex >= 0 ? ActiveBootstrap.List!.Id : Guid.Empty;
-            var offersVote = _voterSelection.OffersVote && !(HasGivenUp && !_loss.IsSettled);
-            var disowned = HadVote ? Configuration!.Epoch : 0;
-            var isUnchanged = _notice is { } reported && reported.Lineage == Lineage && ReferenceEquals(reported.Configuration, configuration) && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == disowned && reported.StoreObservations == _stores.Observations;
+            var offersVote = _voterSelection.OffersVote && !(HasLeftRegister && !_lossMonitor.IsFinal);
+            var lostStoreEpoch = HasLostVoterStore ? Configuration!.Epoch : 0;
+            var isUnchanged = _notice is { } reported && reported.Lineage == Lineage && ReferenceEquals(reported.Configuration, configuration) && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch && reported.StoreObservations == _storeObserver.Observations;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
                 Store = _setup.Acceptor.Store,
@@ -105,27 +105,27 @@ internal sealed partial class AgreementEngine
                 InferredBootstrapList = _bootstrap.InferredId,
                 BootstrapIndex = ActiveBootstrap.OwnIndex,
                 Expect = _setup.Bootstrap.Expected,
-                ExpectOf = _setup.Bootstrap.Of,
+                ExpectOf = _setup.Bootstrap.MaxNodes,
                 Lineage = Lineage,
                 Configuration = configuration,
-                LostStoreEpoch = disowned,
-                Boots = _setup.Boots,
-                Process = _setup.Self.Generation,
-                StoreObservations = _stores.Observations,
+                LostStoreEpoch = lostStoreEpoch,
+                OpenCount = _setup.OpenCount,
+                Generation = _setup.Self.Generation,
+                StoreObservations = _storeObserver.Observations,
             };
         }
     }
 
-    public long NextDeadline => Math.Min(Math.Min(Math.Min(_proposer.NextDeadline, _client.NextDeadline), _nextCheck), Math.Min(_turns.NextDeadline, _taker.NextDeadline));
+    public long NextDeadline => Math.Min(Math.Min(Math.Min(_proposer.NextDeadline, _client.NextDeadline), _nextCheck), Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline));
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)
     {
         _nextCheck = now;
         FollowAcceptor(now);
-        _reunionEndsAt = IsVoter ? now + _setup.VoterTiming.ShutdownTimeout.Ticks : now;
+        _votersExpectedUntil = IsVoter ? now + _setup.VoterTiming.ShutdownTimeout.Ticks : now;
         JoinOrigin(now);
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Handles an updated view of the other members.</summary>
@@ -135,7 +135,7 @@ internal sealed partial class AgreementEngine
         foreach (var peer in peers)
         {
             _peers[peer.Id] = peer;
-            _height = Math.Max(_height, peer.Height);
+            _maxHeight = Math.Max(_maxHeight, peer.Height);
         }
 
         CheckStores(now);
@@ -148,14 +148,14 @@ internal sealed partial class AgreementEngine
         }
 
         CheckForLoss(now);
-        if (Configuration is null || _loss.IsProven || _succession is not null || IsVoteToGive)
+        if (Configuration is null || _lossMonitor.IsProven || _successorBootstrap is not null || HasVoterToReplace)
         {
             _nextCheck = Math.Min(_nextCheck, now);
         }
 
-        RemoveOtherResponses();
+        PruneResponses();
 
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Handles a request to this node's acceptor.</summary>
@@ -164,11 +164,11 @@ internal sealed partial class AgreementEngine
         if (request is RegisterCopyRequest copyRequest)
         {
             OnCopyRequest(now, from, copyRequest);
-            Finish(now);
+            ProcessOutput(now);
             return;
         }
 
-        if (_voterSelection.IsRetired)
+        if (_voterSelection.HasStoreFailed)
         {
             return; // the store has failed, so the acceptor cannot record a promise or vote
         }
@@ -183,18 +183,18 @@ internal sealed partial class AgreementEngine
             return;
         }
 
-        if (request is Stage && _departure is not null)
+        if (request is Stage && _shutdown is not null)
         {
             return; // this node is stopping, so it would be gone before the next epoch opens
         }
 
         var record = _handle(request, out var reply);
-        reply = reply is Report report && _departure is not null ? report with { IsLeaving = true } : reply;
+        reply = reply is Report report && _shutdown is not null ? report with { IsLeaving = true } : reply;
         _staged = reply is Staged && request is Stage stage ? (stage.Value.Configuration.Epoch, now + _setup.ProposerTiming.StageTimeout.Ticks) : _staged;
 
         // A refused install gets no reply, because the proposer would react to Absent by sending another install at once.
         var isRefused = request is Install && reply is Absent;
-        _outbox.Replies.Add(new GatedReply(from, isRefused ? null : reply, record, record is null ? null : _acceptor.Checkpoint()));
+        _outbox.Replies.Add(new GatedReply(from, isRefused ? null : reply, record, record is null ? null : _acceptor.CreateCheckpoint()));
         if (record is InstallRecord)
         {
             FollowAcceptor(now);
@@ -204,7 +204,7 @@ internal sealed partial class AgreementEngine
             _proposer.OnOtherProposer(now, _acceptor.PromisedBallot);
         }
 
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Handles an acceptor's reply to this node. The reply is ignored if the sender is not the acceptor that it names.</summary>
@@ -225,29 +225,29 @@ internal sealed partial class AgreementEngine
         }
         else
         {
-            _departure?.OnReply(reply);
+            _shutdown?.OnReply(reply);
             _proposer.OnReply(now, reply);
         }
 
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Handles a change for this node's proposer.</summary>
     public void OnProposal(long now, Proposal proposal)
     {
-        if (_desk.Submit(now, proposal) is { } refusal)
+        if (_proposalHandler.Submit(now, proposal) is { } refusal)
         {
             _outbox.Answers.Add(refusal);
         }
 
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Handles a proposer's answer to this node's client.</summary>
     public void OnAnswer(long now, NodeId from, ProposalAnswer answer)
     {
         _client.OnAnswer(now, from, answer);
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Handles a node that cannot be reached, or whose process ended.</summary>
@@ -255,30 +255,30 @@ internal sealed partial class AgreementEngine
     {
         _proposer.OnUnreachable(now, node);
         _client.OnUnreachable(now, node);
-        _taker.OnUnreachable(node);
+        _pendingTurns.OnUnreachable(node);
         ReplaceCoordinator(now, node);
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Asks the coordinator for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
-    public void TakeTurn(long ticket, long deadline) => _taker.Ask(ticket, deadline, _client.Leader);
+    public void TakeTurn(long ticket, long deadline) => _pendingTurns.Request(ticket, deadline, _client.Leader);
 
     /// <summary>Ends a turn that a caller on this node holds.</summary>
-    public void EndTurn(ulong number) => _taker.End(number);
+    public void EndTurn(ulong number) => _pendingTurns.End(number);
 
     /// <summary>Handles a message about a turn.</summary>
     public void OnTurn(long now, NodeId from, TurnMessage message)
     {
         switch (message.Step)
         {
-            case TurnStep.Ask when message.Turn.Owner.Id == from:
-                _turns.Ask(now, message.Turn);
+            case TurnStep.Request when message.Turn.Owner.Id == from:
+                _turnQueue.Request(now, message.Turn);
                 break;
             case TurnStep.End when message.Turn.Owner.Id == from:
-                _turns.End(now, message.Turn);
+                _turnQueue.End(now, message.Turn);
                 break;
             case TurnStep.Grant when message.Turn.Owner == _setup.Self:
-                _taker.OnGrant(from, message.Turn);
+                _pendingTurns.OnGrant(from, message.Turn);
                 break;
         }
     }
@@ -290,25 +290,25 @@ internal sealed partial class AgreementEngine
     /// <param name="trouble">The cause and the remedy, as text.</param>
     public void OnStoreFailed(long now, string trouble = "this node's own store failed")
     {
-        _voterSelection.IsRetired = true;
+        _voterSelection.HasStoreFailed = true;
         _storeTrouble = trouble;
         _nextCheck = now;
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Handles the recovery of the store: it is writable again, and contains the acceptor's complete state.</summary>
     public void OnStoreRecovered(long now)
     {
-        _voterSelection.IsRetired = false;
+        _voterSelection.HasStoreFailed = false;
         _nextCheck = now;
         CheckStores(now);
-        Finish(now);
+        ProcessOutput(now);
     }
 
     private void CheckStores(long now)
     {
-        _stores.Update(_peers, Configuration);
-        if (!_voterSelection.IsRetired && StoreObserver.FindWitness(_peers.Values, _setup) is { } witness)
+        _storeObserver.Update(_peers, Configuration);
+        if (!_voterSelection.HasStoreFailed && StoreObserver.FindWitness(_peers.Values, _setup) is { } witness)
         {
             _outbox.Events.Add(new AgreementEvent(AgreementEventKind.StoreSuperseded, $"{witness.Address}"));
             OnStoreFailed(now, "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one");
@@ -322,19 +322,19 @@ internal sealed partial class AgreementEngine
     {
         _voterSelection.IsLeaving = !offers;
         _nextCheck = now;
-        Finish(now);
+        ProcessOutput(now);
     }
 
     public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline)
     {
         _client.Change(now, ticket, body, deadline);
-        Finish(now);
+        ProcessOutput(now);
     }
 
     public void Read(long now, long ticket, long deadline)
     {
         _client.Read(now, ticket, deadline);
-        Finish(now);
+        ProcessOutput(now);
     }
 
     public void OnTick(long now)
@@ -349,10 +349,10 @@ internal sealed partial class AgreementEngine
             _client.OnTick(now);
         }
 
-        _turns.OnTick(now);
-        if (now >= _taker.NextDeadline)
+        _turnQueue.OnTick(now);
+        if (now >= _pendingTurns.NextDeadline)
         {
-            _taker.OnTick(now);
+            _pendingTurns.OnTick(now);
         }
 
         if (now >= _nextCheck)
@@ -360,15 +360,15 @@ internal sealed partial class AgreementEngine
             CheckRegister(now);
         }
 
-        Finish(now);
+        ProcessOutput(now);
     }
 
     /// <summary>Ends all waiting calls.</summary>
     public void Stop(long now)
     {
         _client.Stop();
-        _taker.Stop();
-        Finish(now);
+        _pendingTurns.Stop();
+        ProcessOutput(now);
     }
 
     private static RegisterValue? Later(RegisterValue? one, RegisterValue? other) =>

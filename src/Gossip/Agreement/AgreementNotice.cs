@@ -19,10 +19,10 @@ internal sealed record AgreementNotice
     private const int BootstrapIndexField = 7;
     private const int LineageField = 8;
     private const int ConfigurationField = 9;
-    private const int BootsField = 10;
+    private const int OpenCountField = 10;
     private const int ExpectField = 11;
     private const int ExpectOfField = 12;
-    private const int ProcessField = 13;
+    private const int GenerationField = 13;
     private const int StoreObservationField = 14;
     private const int LostStoreEpochField = 15;
     private const int InferredField = 16;
@@ -75,10 +75,10 @@ internal sealed record AgreementNotice
     public long LostStoreEpoch { get; init; }
 
     /// <summary>The number of times that the store has been opened. If there are two copies of a store, the one with the lower count is outdated.</summary>
-    public long Boots { get; init; }
+    public long OpenCount { get; init; }
 
-    /// <summary>The generation of the process that opened the store. It distinguishes two copies with the same <see cref="Boots"/> count.</summary>
-    public ulong Process { get; init; }
+    /// <summary>The generation of the process that opened the store. It distinguishes two copies with the same <see cref="OpenCount"/> count.</summary>
+    public ulong Generation { get; init; }
 
     /// <summary>What the node has seen of the voters' stores. This lets a voter find out if its own store is an outdated copy.</summary>
     public ImmutableArray<StoreObservation> StoreObservations { get; init; } = [];
@@ -92,7 +92,7 @@ internal sealed record AgreementNotice
         bool durable = false, offers = false, observer = false;
         var zone = "";
         int index = 0, expect = 0, expectOf = 0;
-        ulong boots = 0, process = 0, lostStoreEpoch = 0;
+        ulong openCount = 0, generation = 0, lostStoreEpoch = 0;
         var observations = ImmutableArray.CreateBuilder<StoreObservation>();
         Lineage lineage = default;
         Configuration? configuration = null;
@@ -138,11 +138,11 @@ internal sealed record AgreementNotice
                 case ConfigurationField:
                     good = AgreementFields.TryReadConfiguration(reader.Bytes, out configuration);
                     break;
-                case BootsField:
-                    reader.Read(ref boots);
+                case OpenCountField:
+                    reader.Read(ref openCount);
                     break;
-                case ProcessField:
-                    reader.Read(ref process);
+                case GenerationField:
+                    reader.Read(ref generation);
                     break;
                 case LostStoreEpochField:
                     reader.Read(ref lostStoreEpoch);
@@ -169,8 +169,8 @@ internal sealed record AgreementNotice
             Lineage = lineage,
             Configuration = configuration,
             LostStoreEpoch = (long)Math.Min(lostStoreEpoch, long.MaxValue),
-            Boots = (long)Math.Min(boots, long.MaxValue),
-            Process = process,
+            OpenCount = (long)Math.Min(openCount, long.MaxValue),
+            Generation = generation,
             StoreObservations = observations.ToImmutable(),
         };
     }
@@ -200,8 +200,8 @@ internal sealed record AgreementNotice
             AgreementFields.Write(ref writer, ConfigurationField, notice.Configuration);
         }
 
-        writer.Number(BootsField, (ulong)notice.Boots);
-        writer.Number(ProcessField, notice.Process);
+        writer.Number(OpenCountField, (ulong)notice.OpenCount);
+        writer.Number(GenerationField, notice.Generation);
         foreach (var observation in notice.StoreObservations)
         {
             observation.Write(ref writer, StoreObservationField);

@@ -28,7 +28,7 @@ internal sealed class AgreementOutbox
     public List<(NodeId To, TurnMessage Message)> Turns { get; } = [];
 
     /// <summary>Finished requests for turns, each with the number of the granted turn. The number 0 means that the caller continues without a turn.</summary>
-    public List<(long Ticket, ulong Number)> Granted { get; } = [];
+    public List<(long Ticket, ulong Number)> GrantedTurns { get; } = [];
 
     /// <summary>Events for the log.</summary>
     public List<AgreementEvent> Events { get; } = [];
@@ -42,7 +42,7 @@ internal sealed class AgreementOutbox
         Results.Clear();
         Surveys.Clear();
         Turns.Clear();
-        Granted.Clear();
+        GrantedTurns.Clear();
         Events.Clear();
     }
 }

@@ -24,7 +24,7 @@ internal sealed record AgreementSetup
     public string Name { get; init; } = "table";
 
     /// <summary>The name of the <see cref="GossipNode"/> property that operators use to recover the register. Error messages refer to it.</summary>
-    public string Recovery { get; init; } = nameof(GossipNode.TableRecovery);
+    public string RecoveryPropertyName { get; init; } = nameof(GossipNode.TableRecovery);
 
     /// <summary>
     /// Does time-based work on the state, such as expiring leases, while this node is the coordinator. Null if the state needs none, as with the table.
@@ -48,7 +48,7 @@ internal sealed record AgreementSetup
     public string Zone { get; init; } = "";
 
     /// <summary>The number of times that the store has been opened.</summary>
-    public long Boots { get; init; }
+    public long OpenCount { get; init; }
 
     /// <summary>The seed for all random choices.</summary>
     public required ulong RandomSeed { get; init; }

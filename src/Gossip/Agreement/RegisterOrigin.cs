@@ -12,14 +12,14 @@ internal sealed record RegisterOrigin(Lineage Lineage, Configuration Configurati
     public const int FirstEpoch = 1;
 
     /// <summary>Whether <see cref="Configuration"/> lists the voters that the register was created with. They all start with the same empty state.</summary>
-    public bool IsFirst => Lineage.Ordinal == 0 && Configuration.Epoch == FirstEpoch;
+    public bool HasInitialVoters => Lineage.Ordinal == 0 && Configuration.Epoch == FirstEpoch;
 
     /// <summary>Describes a new register with the given first voters.</summary>
     public static RegisterOrigin Create(Guid incarnation, IEnumerable<AcceptorId> voters) =>
         new(new Lineage(incarnation, Guid.Empty, 0), Configuration.Of(FirstEpoch, voters));
 
     /// <summary>Creates the value that the first voters start with.</summary>
-    public RegisterValue First(IRegisterState empty) => new()
+    public RegisterValue CreateInitialValue(IRegisterState empty) => new()
     {
         Lineage = Lineage,
         Configuration = Configuration,

@@ -8,12 +8,12 @@ using System.Text.Json.Serialization.Metadata;
 namespace Gossip.Codecs;
 
 /// <summary>Checks a message type at registration, together with all the types that it contains. Rejects types that can be written but not read back.</summary>
-/// <param name="contractOf">Gets a type's contract: the System.Text.Json metadata that describes its members.</param>
-/// <param name="isKnown">
+/// <param name="getContract">Gets a type's contract: the System.Text.Json metadata that describes its members.</param>
+/// <param name="isHandledByCodec">
 /// Returns whether the codec handles a type itself, without using its contract. Throws <see cref="PayloadException"/> for a type that the codec cannot write.
 /// </param>
 /// <param name="readEmpty">Reads an empty collection of a type, to test whether the codec can create that type. Throws if it cannot.</param>
-internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Type, bool> isKnown, Action<JsonTypeInfo> readEmpty)
+internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<Type, bool> isHandledByCodec, Action<JsonTypeInfo> readEmpty)
 {
     private const BindingFlags AnyField = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
@@ -34,12 +34,12 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
         JsonTypeInfo info;
         try
         {
-            if (isKnown(type))
+            if (isHandledByCodec(type))
             {
                 return;
             }
 
-            info = contractOf(type);
+            info = getContract(type);
             if (info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)
             {
                 readEmpty(info);
@@ -47,7 +47,7 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
         }
         catch (Exception e) when (e is PayloadException or NotSupportedException or InvalidOperationException)
         {
-            throw Refused(type, member, e.Message, e);
+            throw CreateUnsupportedException(type, member, e.Message, e);
         }
 
         switch (info.Kind)
@@ -56,7 +56,7 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
                 CheckObject(info, member);
                 break;
             case JsonTypeInfoKind.Enumerable when IsStack(type):
-                throw Refused(type, member, "a stack arrives in reverse order. Send a list");
+                throw CreateUnsupportedException(type, member, "a stack arrives in reverse order. Send a list");
             case JsonTypeInfoKind.Enumerable:
                 Check(info.ElementType!, member ?? type.Name);
                 break;
@@ -64,12 +64,12 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
                 Check(info.KeyType!, member ?? type.Name);
                 Check(info.ElementType!, member ?? type.Name);
                 break;
-            case var _ when IsOfThisProcess(type):
-                throw Refused(type, member, "it is meaningful only in this process. Send its name or its value instead");
+            case var _ when IsProcessLocal(type):
+                throw CreateUnsupportedException(type, member, "it is meaningful only in this process. Send its name or its value instead");
         }
     }
 
-    private static bool IsOfThisProcess(Type type) =>
+    private static bool IsProcessLocal(Type type) =>
         typeof(MemberInfo).IsAssignableFrom(type) || typeof(Delegate).IsAssignableFrom(type) || type == typeof(nint) || type == typeof(nuint);
 
     private static bool IsStack(Type type) =>
@@ -77,7 +77,7 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
         || (type.IsGenericType && type.GetGenericTypeDefinition() is var generic
             && (generic == typeof(Stack<>) || generic == typeof(ConcurrentStack<>) || generic == typeof(ImmutableStack<>) || generic == typeof(IImmutableStack<>)));
 
-    private static bool CanBeRead(JsonPropertyInfo property) => property.Set is not null || property.AssociatedParameter is not null;
+    private static bool CanDeserialize(JsonPropertyInfo property) => property.Set is not null || property.AssociatedParameter is not null;
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A type whose fields were removed by trimming is accepted.")]
     private static bool HasState(Type type) => type.GetFields(AnyField).Length > 0;
@@ -91,19 +91,19 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
         var fields = 0;
         for (var type = info.Type; type is not null; type = type.BaseType)
         {
-            fields += IsOfNet(type) ? CountFields(type) : 0;
+            fields += IsFrameworkType(type) ? CountFields(type) : 0;
         }
 
-        return fields > 2 * info.Properties.Count(static property => CanBeRead(property) && IsOfNet(property.DeclaringType));
+        return fields > 2 * info.Properties.Count(static property => CanDeserialize(property) && IsFrameworkType(property.DeclaringType));
     }
 
-    private static bool IsOfNet(Type type) => type.Assembly.GetName().Name?.StartsWith("System.", StringComparison.Ordinal) == true;
+    private static bool IsFrameworkType(Type type) => type.Assembly.GetName().Name?.StartsWith("System.", StringComparison.Ordinal) == true;
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A type whose fields were removed by trimming is accepted.")]
     private static int CountFields(Type type) => type.GetFields(AnyField | BindingFlags.DeclaredOnly).Length;
 
-    private static PayloadException Refused(Type type, string? member, string why, Exception? inner = null) =>
-        new($"{(member is null ? $"{type} cannot be a message" : $"{member} cannot be sent because it uses the type {type}")}: {why.TrimEnd('.')}.", inner);
+    private static PayloadException CreateUnsupportedException(Type type, string? member, string reason, Exception? inner = null) =>
+        new($"{(member is null ? $"{type} cannot be a message" : $"{member} cannot be sent because it uses the type {type}")}: {reason.TrimEnd('.')}.", inner);
 
     private void CheckObject(JsonTypeInfo info, string? member)
     {
@@ -114,7 +114,7 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
             {
                 if (derived.TypeDiscriminator is null)
                 {
-                    throw Refused(type, member, $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator. Add one: [JsonDerivedType(typeof({derived.DerivedType.Name}), \"{derived.DerivedType.Name}\")]");
+                    throw CreateUnsupportedException(type, member, $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator. Add one: [JsonDerivedType(typeof({derived.DerivedType.Name}), \"{derived.DerivedType.Name}\")]");
                 }
 
                 Check(derived.DerivedType, member);
@@ -122,7 +122,7 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
         }
         else if (type.IsAbstract)
         {
-            throw Refused(type, member, "it is abstract, so the receiver cannot create it. List its derived types with [JsonDerivedType(typeof(…), \"…\")], or declare a concrete type instead");
+            throw CreateUnsupportedException(type, member, "it is abstract, so the receiver cannot create it. List its derived types with [JsonDerivedType(typeof(…), \"…\")], or declare a concrete type instead");
         }
 
         if (type.IsAbstract)
@@ -132,17 +132,17 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
 
         if (info.CreateObject is null && info.ConstructorAttributeProvider is null && !info.Properties.Any(static property => property.AssociatedParameter is not null))
         {
-            throw Refused(type, member, "it has no constructor that the receiver can call. Make a constructor public, or mark one with [JsonConstructor]");
+            throw CreateUnsupportedException(type, member, "it has no constructor that the receiver can call. Make a constructor public, or mark one with [JsonConstructor]");
         }
 
-        if (!info.Properties.Any(static property => CanBeRead(property) || property.Get is null) && HasState(type))
+        if (!info.Properties.Any(static property => CanDeserialize(property) || property.Get is null) && HasState(type))
         {
-            throw Refused(type, member, "the receiver cannot set any of its members. Add setters to its properties, or add a [JsonConverter] to the type");
+            throw CreateUnsupportedException(type, member, "the receiver cannot set any of its members. Add setters to its properties, or add a [JsonConverter] to the type");
         }
 
         if (HidesState(info))
         {
-            throw Refused(type, member, "its properties do not contain all of its state. Send its text or its bytes, or copy what the receiver needs to a type of your own");
+            throw CreateUnsupportedException(type, member, "its properties do not contain all of its state. Send its text or its bytes, or copy what the receiver needs to a type of your own");
         }
 
         foreach (var property in info.Properties)
@@ -153,13 +153,13 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> contractOf, Func<Ty
             }
 
             var name = (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
-            if (CanBeRead(property))
+            if (CanDeserialize(property))
             {
                 Check(property.PropertyType, $"{type.Name}.{name}");
             }
             else if (!info.Options.IgnoreReadOnlyProperties && LostField.Find(info, property) is { } field)
             {
-                throw Refused(type, member, $"{name} returns the field {field.Name}, which the receiver cannot set. Add a setter to {name}, or mark it with [JsonIgnore] if the receiver does not need it");
+                throw CreateUnsupportedException(type, member, $"{name} returns the field {field.Name}, which the receiver cannot set. Add a setter to {name}, or mark it with [JsonIgnore] if the receiver does not need it");
             }
         }
     }

@@ -15,14 +15,14 @@ internal static class LostField
 {
     // Instructions of the intermediate language, ECMA-335, partition III
     private const byte Nop = 0x00;
-    private const byte This = 0x02;
+    private const byte LoadThis = 0x02;
     private const byte LoadLocal = 0x06;
     private const byte StoreLocal = 0x0A;
     private const byte Call = 0x28;
     private const byte Return = 0x2A;
     private const byte Branch = 0x2B;
     private const byte CallVirtual = 0x6F;
-    private const byte New = 0x73;
+    private const byte NewObject = 0x73;
     private const byte LoadField = 0x7B;
     private const byte StoreField = 0x7D;
 
@@ -37,31 +37,31 @@ internal static class LostField
             return null;
         }
 
-        var token = ReturnedField(getter);
-        return token.Length > 0 && Field(getter, token) is { } field && field.DeclaringType == type && !IsSetByMember(info, field, token) && !IsSetByConstructor(info, token) ? field : null;
+        var token = GetReturnedFieldToken(getter);
+        return token.Length > 0 && ResolveFieldToken(getter, token) is { } field && field.DeclaringType == type && !IsSetByMember(info, field, token) && !IsSetByConstructor(info, token) ? field : null;
     }
 
     /// <summary>Whether a getter returns a field rather than a computed value.</summary>
-    public static bool IsReturnedBy(MethodInfo getter) => ReturnedField(getter).Length > 0;
+    public static bool ReturnsField(MethodInfo getter) => GetReturnedFieldToken(getter).Length > 0;
 
     /// <summary>
     /// Gets the metadata token of the field that a getter returns, either directly or through AsReadOnly, ToArray or ToList. Empty for other getters.
     /// </summary>
-    private static ReadOnlySpan<byte> ReturnedField(MethodInfo getter)
+    private static ReadOnlySpan<byte> GetReturnedFieldToken(MethodInfo getter)
     {
-        var code = Code(getter);
+        var code = GetIL(getter);
         if (code is [Nop, ..]) // in debug builds
         {
             code = code[1..];
         }
 
-        if (code is not [This, LoadField, _, _, _, _, ..])
+        if (code is not [LoadThis, LoadField, _, _, _, _, ..])
         {
             return [];
         }
 
         var rest = code[6..];
-        if (rest is [Call or CallVirtual, _, _, _, _, ..] && IsCopy(getter, rest[1..5]))
+        if (rest is [Call or CallVirtual, _, _, _, _, ..] && IsCopyMethod(getter, rest[1..5]))
         {
             rest = rest[5..];
         }
@@ -76,7 +76,7 @@ internal static class LostField
             if (member.Set is not null && member.AttributeProvider switch
             {
                 FieldInfo other => other.HasSameMetadataDefinitionAs(field),
-                PropertyInfo { SetMethod: { } setter } => Code(setter).IndexOf(token) >= 0,
+                PropertyInfo { SetMethod: { } setter } => GetIL(setter).IndexOf(token) >= 0,
                 _ => false,
             })
             {
@@ -98,19 +98,19 @@ internal static class LostField
             return false;
         }
 
-        var code = info.ConstructorAttributeProvider is ConstructorInfo constructor ? Code(constructor) : [];
-        var at = code.IndexOf(token);
-        return at < 7 || at != code.LastIndexOf(token) || code[(at - 7)..at] is not [This, New, _, _, _, _, StoreField];
+        var code = info.ConstructorAttributeProvider is ConstructorInfo constructor ? GetIL(constructor) : [];
+        var tokenOffset = code.IndexOf(token);
+        return tokenOffset < 7 || tokenOffset != code.LastIndexOf(token) || code[(tokenOffset - 7)..tokenOffset] is not [LoadThis, NewObject, _, _, _, _, StoreField];
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "A method that was changed by trimming is accepted.")]
-    private static ReadOnlySpan<byte> Code(MethodBase method) => RuntimeFeature.IsDynamicCodeSupported ? method.GetMethodBody()?.GetILAsByteArray() : [];
+    private static ReadOnlySpan<byte> GetIL(MethodBase method) => RuntimeFeature.IsDynamicCodeSupported ? method.GetMethodBody()?.GetILAsByteArray() : [];
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The getter uses the field, so trimming keeps it.")]
-    private static FieldInfo? Field(MethodInfo getter, ReadOnlySpan<byte> token) =>
+    private static FieldInfo? ResolveFieldToken(MethodInfo getter, ReadOnlySpan<byte> token) =>
         getter.Module.ResolveField(BitConverter.ToInt32(token), getter.DeclaringType!.GetGenericArguments(), null);
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The getter calls the method, so trimming keeps it.")]
-    private static bool IsCopy(MethodInfo getter, ReadOnlySpan<byte> token) =>
+    private static bool IsCopyMethod(MethodInfo getter, ReadOnlySpan<byte> token) =>
         getter.Module.ResolveMethod(BitConverter.ToInt32(token), getter.DeclaringType!.GetGenericArguments(), null)?.Name is "AsReadOnly" or "ToArray" or "ToList";
 }

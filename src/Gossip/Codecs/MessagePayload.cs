@@ -21,11 +21,11 @@ public readonly struct MessagePayload
 
     private readonly PayloadKind _kind;
 
-    internal MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compression = 0)
+    internal MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compressorId = 0)
     {
         _kind = kind;
         Encoded = encoded;
-        Compression = compression;
+        CompressorId = compressorId;
     }
 
     /// <summary>An empty payload, for messages whose type alone carries the meaning.</summary>
@@ -44,7 +44,7 @@ public readonly struct MessagePayload
     /// The id of the compressor that was applied to the content, or 0 for none. Payloads are compressed only for the network, so users never see a compressed
     /// payload.
     /// </summary>
-    internal int Compression { get; }
+    internal int CompressorId { get; }
 
     /// <summary>Creates a payload from bytes, without a copy. Do not change them until the message is sent.</summary>
     /// <param name="bytes">The bytes.</param>
@@ -172,7 +172,7 @@ public readonly struct MessagePayload
         }
         catch (JsonException e)
         {
-            throw new PayloadException($"The payload is not valid JSON: {UntrustedText.Clean(e.Message)}", UntrustedText.Fit(e));
+            throw new PayloadException($"The payload is not valid JSON: {UntrustedText.Clean(e.Message)}", UntrustedText.SafeOrNull(e));
         }
     }
 
@@ -249,16 +249,16 @@ public readonly struct MessagePayload
     }
 
     /// <summary>Copies the payload into memory of its own.</summary>
-    internal MessagePayload Copy() => new(Kind, Encoded.ToArray(), Compression);
+    internal MessagePayload Copy() => new(Kind, Encoded.ToArray(), CompressorId);
 
     /// <summary>Creates the compressed form of the payload.</summary>
-    internal MessagePayload Compressed(int compression, ReadOnlyMemory<byte> bytes) => new(Kind, bytes, compression);
+    internal MessagePayload Compressed(int compressorId, ReadOnlyMemory<byte> bytes) => new(Kind, bytes, compressorId);
 
     /// <summary>Whether a type is sent as it is, so that it needs no registration.</summary>
-    internal static bool IsNative<T>() =>
+    internal static bool IsBuiltInType<T>() =>
         typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) || typeof(T) == typeof(string) || typeof(T) == typeof(JsonElement);
 
-    internal static bool TryFromNative<T>(T value, out MessagePayload payload)
+    internal static bool TryFromBuiltInType<T>(T value, out MessagePayload payload)
     {
         payload = value switch
         {
@@ -269,18 +269,18 @@ public readonly struct MessagePayload
             null => throw new ArgumentNullException(nameof(value)),
             _ => default,
         };
-        return IsNative<T>();
+        return IsBuiltInType<T>();
     }
 
-    internal bool TryReadNative<T>([MaybeNullWhen(false)] out T value)
+    internal bool TryReadBuiltInType<T>([MaybeNullWhen(false)] out T value)
     {
-        object? native = typeof(T) == typeof(byte[]) ? ReadBytes().ToArray()
+        object? result = typeof(T) == typeof(byte[]) ? ReadBytes().ToArray()
             : typeof(T) == typeof(ReadOnlyMemory<byte>) ? ReadBytes()
             : typeof(T) == typeof(string) ? ReadText()
             : typeof(T) == typeof(JsonElement) ? ReadJson()
             : null;
-        value = native is T found ? found : default;
-        return native is not null;
+        value = result is T found ? found : default;
+        return result is not null;
     }
 
     private void Expect(PayloadKind kind)

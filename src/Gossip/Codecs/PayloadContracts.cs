@@ -12,7 +12,7 @@ namespace Gossip.Codecs;
 /// </summary>
 internal static class PayloadContracts
 {
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Known = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> CompletedOptions = [];
 
     /// <summary>Creates the contract of a type by reflection.</summary>
     [RequiresUnreferencedCode("Finds the contract of T by reflection.")]
@@ -28,10 +28,10 @@ internal static class PayloadContracts
 
     /// <summary>Gets options that create completed contracts for the same types.</summary>
     public static JsonSerializerOptions Complete(JsonSerializerOptions options) =>
-        Known.TryGetValue(options, out var complete) ? complete : Known.GetValue(options, Make);
+        CompletedOptions.TryGetValue(options, out var complete) ? complete : CompletedOptions.GetValue(options, CreateCompletedOptions);
 
     /// <summary>Throws if an object's type is derived from its declared type, because only the declared type's members would be written.</summary>
-    public static void RefuseDerived(Type declared, object value)
+    public static void ThrowIfDerived(Type declared, object value)
     {
         if (value.GetType() != declared)
         {
@@ -39,7 +39,7 @@ internal static class PayloadContracts
         }
     }
 
-    private static JsonSerializerOptions Make(JsonSerializerOptions options)
+    private static JsonSerializerOptions CreateCompletedOptions(JsonSerializerOptions options)
     {
         if (options.TypeInfoResolver is not { } resolver)
         {
@@ -49,7 +49,7 @@ internal static class PayloadContracts
         var complete = new JsonSerializerOptions(options) { IncludeFields = true, TypeInfoResolver = resolver.WithAddedModifier(Complete) };
         complete.Converters.Add(new GossipJsonConverter()); // added after the user's converters, which take precedence
         complete.MakeReadOnly();
-        Known.TryAdd(complete, complete);
+        CompletedOptions.TryAdd(complete, complete);
         return complete;
     }
 
@@ -71,7 +71,7 @@ internal static class PayloadContracts
         if (!info.Type.IsSealed && info.PolymorphismOptions is null)
         {
             var declared = info.Type;
-            info.OnSerializing = (Action<object>)(value => RefuseDerived(declared, value)) + info.OnSerializing;
+            info.OnSerializing = (Action<object>)(value => ThrowIfDerived(declared, value)) + info.OnSerializing;
         }
     }
 

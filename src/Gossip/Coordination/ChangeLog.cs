@@ -17,19 +17,19 @@ internal sealed class ChangeLog
 
     private readonly ImmutableList<StoredChange> _changes;
 
-    public ChangeLog(long start, ImmutableList<StoredChange> changes, int bytes) => (Start, _changes, Bytes) = (start, changes, bytes);
+    public ChangeLog(long startVersion, ImmutableList<StoredChange> changes, int bytes) => (StartVersion, _changes, Bytes) = (startVersion, changes, bytes);
 
     public static ChangeLog Empty { get; } = new(0, [], 0);
 
     /// <summary>The log has all changes after this version.</summary>
-    public long Start { get; }
+    public long StartVersion { get; }
 
     public int Bytes { get; }
 
     public ImmutableList<StoredChange> All => _changes;
 
     /// <summary>Gets the changes after a version, oldest first. Returns null if the log has dropped some of them.</summary>
-    public IEnumerable<StoredChange>? Since(long version) => version < Start ? null : Enumerate(IndexAfter(version));
+    public IEnumerable<StoredChange>? Since(long version) => version < StartVersion ? null : Enumerate(IndexAfter(version));
 
     /// <summary>Adds a change.</summary>
     /// <param name="change">The change.</param>
@@ -38,22 +38,22 @@ internal sealed class ChangeLog
     /// then counts towards the log's size.
     /// </param>
     public ChangeLog Add(StoredChange change, StoredEntry? replaced) =>
-        new(Start, _changes.Add(change), Bytes + SizeOf(change) + (replaced?.Version > Start ? replaced.Value.Length : 0));
+        new(StartVersion, _changes.Add(change), Bytes + SizeOf(change) + (replaced?.Version > StartVersion ? replaced.Value.Length : 0));
 
     /// <summary>Drops the oldest changes until the log is within its limits.</summary>
-    /// <param name="room">The number of bytes available to the log.</param>
+    /// <param name="availableBytes">The number of bytes available to the log.</param>
     /// <param name="isCurrent">Whether an entry is still in the store, in which case its value does not count towards the log's size.</param>
-    public ChangeLog Trim(int room, Func<StoredEntry, bool> isCurrent)
+    public ChangeLog Trim(int availableBytes, Func<StoredEntry, bool> isCurrent)
     {
-        var (bytes, count, start) = (Bytes, 0, Start);
-        while (count < _changes.Count && (_changes.Count - count > MaxCount || bytes > Math.Min(room, MaxBytes) || _changes[count].Version == start))
+        var (bytes, count, startVersion) = (Bytes, 0, StartVersion);
+        while (count < _changes.Count && (_changes.Count - count > MaxCount || bytes > Math.Min(availableBytes, MaxBytes) || _changes[count].Version == startVersion))
         {
             var change = _changes[count++];
-            start = change.Version; // changes of one version are dropped together
+            startVersion = change.Version; // changes of one version are dropped together
             bytes -= SizeOf(change) + (change.Entry is { } entry && !isCurrent(entry) ? entry.Value.Length : 0);
         }
 
-        return count == 0 ? this : new ChangeLog(start, _changes.RemoveRange(0, count), bytes);
+        return count == 0 ? this : new ChangeLog(startVersion, _changes.RemoveRange(0, count), bytes);
     }
 
     public static int SizeOf(StoredChange change) => CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(change.Key);

@@ -19,15 +19,15 @@ internal abstract record CoordinationChange
     /// Sets <see cref="Floor"/> if this operation can be the first one applied to a register. Other client operations need an existing lease, so they cannot be
     /// first. The floor is set even if this node knows an existing register, because that register may since have been replaced by a new one.
     /// </summary>
-    public CoordinationChange Above(long floor) => this is OpenLease or WriteStore ? this with { Floor = floor } : this;
+    public CoordinationChange WithFloor(long floor) => this is OpenLease or WriteStore ? this with { Floor = floor } : this;
 }
 
 /// <summary>Opens a node's lease. When the lease ends, the node loses all its locks.</summary>
 /// <param name="Owner">The node, with its generation.</param>
-/// <param name="Time">How long the lease lasts after each renewal.</param>
+/// <param name="Duration">How long the lease lasts after each renewal.</param>
 /// <param name="Address">The address of the node, used only for display.</param>
 /// <param name="Watches">Whether the node is notified when the state of the locks or the store changes.</param>
-internal sealed record OpenLease(NodeInstance Owner, TimeSpan Time, string Address, bool Watches = false) : CoordinationChange;
+internal sealed record OpenLease(NodeInstance Owner, TimeSpan Duration, string Address, bool Watches = false) : CoordinationChange;
 
 /// <summary>
 /// Renews a lease. The state does not change, but a majority must still accept the operation. The result lists the locks that the lease holds.
@@ -42,7 +42,7 @@ internal sealed record CloseLease(long Lease) : CoordinationChange;
 /// <summary>Turns change notifications on or off for the node that owns a lease.</summary>
 /// <param name="Lease">The number of the lease.</param>
 /// <param name="Watches">Whether the node is notified when the state of the locks or the store changes.</param>
-internal sealed record WatchState(long Lease, bool Watches) : CoordinationChange;
+internal sealed record SetWatching(long Lease, bool Watches) : CoordinationChange;
 
 /// <summary>Requests a lock. A repeated request has no effect.</summary>
 /// <param name="Lease">The lease of the node.</param>
@@ -67,10 +67,10 @@ internal sealed record WriteStore(ImmutableArray<StoreCondition> Conditions, Imm
 /// Records the passage of time, which only the coordinator (the node that proposes changes) measures. It ends expired leases, advances the register's clock,
 /// and can end a successor's pause.
 /// </summary>
-/// <param name="Ended">The numbers of the expired leases.</param>
+/// <param name="ExpiredLeases">The numbers of the expired leases.</param>
 /// <param name="Clock">The new time on the register's clock. Entries that have expired by then are removed.</param>
 /// <param name="EndsPause">Whether to end the pause during which a successor grants no locks.</param>
-internal sealed record AdvanceTime(ImmutableArray<long> Ended, TimeSpan Clock, bool EndsPause) : CoordinationChange;
+internal sealed record AdvanceTime(ImmutableArray<long> ExpiredLeases, TimeSpan Clock, bool EndsPause) : CoordinationChange;
 
 /// <summary>Initializes a successor from the state of the lost register. Valid only as the successor's first change.</summary>
 /// <param name="State">The initial state.</param>

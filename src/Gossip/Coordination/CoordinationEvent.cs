@@ -16,7 +16,7 @@ internal readonly record struct CoordinationEvent(long Lease, long Request, long
     private const int RequestField = 2;
     private const int TokenField = 3;
     private const int VersionField = 4;
-    private const int Size = 64;
+    private const int SizeHint = 64;
 
     public byte[] Encode() => WireEncoding.Encode(
         this,
@@ -27,9 +27,9 @@ internal readonly record struct CoordinationEvent(long Lease, long Request, long
             writer.Number(TokenField, (ulong)item.Token);
             writer.Number(VersionField, (ulong)item.Version);
         },
-        Size);
+        SizeHint);
 
-    public static bool TryRead(ReadOnlySpan<byte> bytes, out CoordinationEvent read)
+    public static bool TryRead(ReadOnlySpan<byte> bytes, out CoordinationEvent result)
     {
         ulong lease = 0, request = 0, token = 0, version = 0;
         var reader = new WireReader(bytes);
@@ -52,7 +52,7 @@ internal readonly record struct CoordinationEvent(long Lease, long Request, long
             }
         }
 
-        read = new CoordinationEvent((long)lease, (long)request, (long)token, (long)version);
+        result = new CoordinationEvent((long)lease, (long)request, (long)token, (long)version);
         return !reader.Malformed;
     }
 }

@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.Coordination;
 
 /// <summary>Encodes and decodes a whole <see cref="CoordinationState"/>. Fields from newer library versions are preserved.</summary>
-/// <param name="leaseTime">The lease duration that this node uses; see <see cref="CoordinationState.OwnLeaseTime"/>.</param>
+/// <param name="leaseTime">The lease duration that this node uses; see <see cref="CoordinationState.LocalLeaseTime"/>.</param>
 internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 {
     private const int VersionField = 1;
@@ -16,23 +16,23 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
     private const int EntryField = 7;
     private const int LogStartField = 8;
     private const int ChangeField = 9;
-    private const int Overhead = 1024;
+    private const int SizeHintMargin = 1024;
 
-    public IRegisterState Empty { get; } = CoordinationState.Empty with { OwnLeaseTime = leaseTime };
+    public IRegisterState Empty { get; } = CoordinationState.Empty with { LocalLeaseTime = leaseTime };
 
-    public static byte[] Encode(CoordinationState state) => WireEncoding.Encode(state, Write, state.Locks.Bytes + state.Store.Bytes + state.Store.Log.Bytes + state.Unknown.Length + Overhead);
+    public static byte[] Encode(CoordinationState state) => WireEncoding.Encode(state, Write, state.Locks.Bytes + state.Store.Bytes + state.Store.Log.Bytes + state.Unknown.Length + SizeHintMargin);
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {
         var good = TryReadState(bytes, out var read);
-        state = good ? read! with { OwnLeaseTime = leaseTime } : Empty;
+        state = good ? read! with { LocalLeaseTime = leaseTime } : Empty;
         return good;
     }
 
     public static bool TryReadState(ReadOnlySpan<byte> bytes, out CoordinationState? state)
     {
-        ulong version = 0, clock = 0, pause = 0, longest = 0, start = 0;
-        var parts = new CoordinationStateBuilder();
+        ulong version = 0, clock = 0, pause = 0, longest = 0, logStart = 0;
+        var builder = new CoordinationStateBuilder();
         var unknown = default(UnknownFields);
         var good = true;
         var reader = new WireReader(bytes);
@@ -53,19 +53,19 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
                     reader.Read(ref longest);
                     break;
                 case LeaseField:
-                    good = LockFormat.TryReadLease(reader.Bytes, parts);
+                    good = LockFormat.TryReadLease(reader.Bytes, builder);
                     break;
                 case LockField:
-                    good = LockFormat.TryReadLock(reader.Bytes, parts);
+                    good = LockFormat.TryReadLock(reader.Bytes, builder);
                     break;
                 case EntryField:
-                    good = StoreFormat.TryReadEntry(reader.Bytes, out var entry) && parts.Entries.TryAdd(entry.Key, entry);
+                    good = StoreFormat.TryReadEntry(reader.Bytes, out var entry) && builder.Entries.TryAdd(entry.Key, entry);
                     break;
                 case LogStartField:
-                    reader.Read(ref start);
+                    reader.Read(ref logStart);
                     break;
                 case ChangeField:
-                    good = StoreFormat.TryReadChange(reader.Bytes, parts);
+                    good = StoreFormat.TryReadChange(reader.Bytes, builder);
                     break;
                 default:
                     unknown.Add(reader);
@@ -74,7 +74,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
         }
 
         state = null;
-        if (!good || reader.Malformed || (version | start) > long.MaxValue || (clock | pause | longest) > long.MaxValue / 2 || parts.Locks(isPaused: pause > 0) is not { } locks)
+        if (!good || reader.Malformed || (version | logStart) > long.MaxValue || (clock | pause | longest) > long.MaxValue / 2 || builder.BuildLocks(isPaused: pause > 0) is not { } locks)
         {
             return false;
         }
@@ -86,7 +86,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
             Pause = TimeSpan.FromTicks((long)pause),
             LongestLease = TimeSpan.FromTicks((long)longest),
             Locks = locks,
-            Store = parts.Store((long)start),
+            Store = builder.BuildStore((long)logStart),
             Unknown = unknown.Encoded,
         };
         return true;
@@ -103,9 +103,9 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
             LockFormat.Write(ref writer, LeaseField, number, lease);
         }
 
-        foreach (var (name, held) in state.Locks.Locks)
+        foreach (var (name, lockState) in state.Locks.Locks)
         {
-            LockFormat.Write(ref writer, LockField, name, held);
+            LockFormat.Write(ref writer, LockField, name, lockState);
         }
 
         foreach (var entry in state.Store.Entries)
@@ -113,7 +113,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
             StoreFormat.Write(ref writer, EntryField, entry);
         }
 
-        writer.Number(LogStartField, (ulong)state.Store.Log.Start);
+        writer.Number(LogStartField, (ulong)state.Store.Log.StartVersion);
         foreach (var change in state.Store.Log.All)
         {
             StoreFormat.Write(ref writer, ChangeField, change, isCurrent: change.Entry is { } entry && state.Find(entry.Key)?.Version == entry.Version);

@@ -9,8 +9,8 @@ namespace Gossip;
 /// </summary>
 public sealed class CoordinationLimitException : GossipException
 {
-    internal CoordinationLimitException(string what, long size, long limit, string remedy)
-        : base($"{what} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
+    internal CoordinationLimitException(string subject, long size, long limit, string remedy)
+        : base($"{subject} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
 
     /// <summary>The requested size, in the unit that the message names.</summary>
     public long Size { get; }
@@ -19,12 +19,12 @@ public sealed class CoordinationLimitException : GossipException
     public long Limit { get; }
 
     /// <summary>Checks the name of a lock or the key of an entry.</summary>
-    internal static string Checked(string name, string what)
+    internal static string ValidateName(string name, string subject)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         var size = Encoding.UTF8.GetByteCount(name);
-        return size > CoordinationLimits.MaxNameBytes ? throw new CoordinationLimitException($"The number of UTF-8 bytes in {what}", size, CoordinationLimits.MaxNameBytes, "Use shorter text.")
-            : name.EnumerateRunes().Contains(Rune.ReplacementChar) ? throw new ArgumentException($"The text is not valid Unicode or contains U+FFFD, so it cannot be used as {what}. Use different text.", nameof(name))
+        return size > CoordinationLimits.MaxNameBytes ? throw new CoordinationLimitException($"The number of UTF-8 bytes in {subject}", size, CoordinationLimits.MaxNameBytes, "Use shorter text.")
+            : name.EnumerateRunes().Contains(Rune.ReplacementChar) ? throw new ArgumentException($"The text is not valid Unicode or contains U+FFFD, so it cannot be used as {subject}. Use different text.", nameof(name))
             : name;
     }
 }

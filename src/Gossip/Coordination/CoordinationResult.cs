@@ -12,7 +12,7 @@ namespace Gossip.Coordination;
 internal sealed record CoordinationResult(CoordinationOutcome Outcome, long Version, long Number = 0)
 {
     /// <summary>After a <see cref="RenewLease"/>: the locks that the lease holds.</summary>
-    public ImmutableArray<LockGrant> Held { get; init; } = [];
+    public ImmutableArray<LockGrant> HeldLocks { get; init; } = [];
 }
 
 /// <summary>The outcome of an operation. The numeric values are part of the wire format.</summary>
@@ -33,7 +33,7 @@ internal enum CoordinationOutcome
     /// <summary>
     /// Other requests for this lock specify a different number of permits. <see cref="CoordinationResult.Number"/> holds the number that they specify.
     /// </summary>
-    OtherTerms = 4,
+    PermitsMismatch = 4,
 
     /// <summary>
     /// A limit of <see cref="CoordinationLimits"/> would be exceeded. For leases and locks, <see cref="CoordinationResult.Number"/> is the size in bytes that
@@ -42,8 +42,8 @@ internal enum CoordinationOutcome
     Full = 5,
 
     /// <summary>The entry is not a whole number, or the sum would be out of range.</summary>
-    NoNumber = 6,
+    InvalidNumber = 6,
 
     /// <summary>The operation could not be decoded. Either it requires a newer version of the library, or one of its values exceeds a limit.</summary>
-    Unknown = 7,
+    Unsupported = 7,
 }

@@ -20,8 +20,8 @@ internal static class CoordinationRow
     private const int ConfigurationField = 2;
 
     private const byte RowVersion = 1;
-    private const string NoSilo = "0.0.0.0:0@0";
-    private const byte Dead = 6;
+    private const string PlaceholderSiloAddress = "0.0.0.0:0@0";
+    private const byte DeadStatus = 6;
     private const int NoSuspicions = -1;
 
     /// <summary>A start time in the far future, so that no clean-up of dead silos removes the row.</summary>
@@ -30,14 +30,14 @@ internal static class CoordinationRow
     public static byte[] Write(RegisterOrigin origin)
     {
         using var bytes = new MemoryStream();
-        using (var to = new BinaryWriter(bytes, Encoding.UTF8))
+        using (var writer = new BinaryWriter(bytes, Encoding.UTF8))
         {
-            WriteStart(to);
-            to.Write(Convert.ToBase64String(Encode(origin)));
-            to.Write(0); // update zone
-            to.Write(0); // fault zone
-            to.Write(StartTime);
-            to.Write(StartTime); // last heartbeat
+            WritePrefix(writer);
+            writer.Write(Convert.ToBase64String(Encode(origin)));
+            writer.Write(0); // update zone
+            writer.Write(0); // fault zone
+            writer.Write(StartTime);
+            writer.Write(StartTime); // last heartbeat
         }
 
         return bytes.ToArray();
@@ -46,18 +46,18 @@ internal static class CoordinationRow
     /// <summary>Reads the row. Returns null if the bytes are not in this row's format.</summary>
     public static RegisterOrigin? Read(ReadOnlySpan<byte> row)
     {
-        using var start = new MemoryStream();
-        using var to = new BinaryWriter(start, Encoding.UTF8);
-        WriteStart(to);
-        if (!row.StartsWith(start.ToArray()))
+        using var prefix = new MemoryStream();
+        using var writer = new BinaryWriter(prefix, Encoding.UTF8);
+        WritePrefix(writer);
+        if (!row.StartsWith(prefix.ToArray()))
         {
             return null;
         }
 
-        using var from = new BinaryReader(new MemoryStream(row[(int)start.Length..].ToArray()), Encoding.UTF8);
+        using var reader = new BinaryReader(new MemoryStream(row[(int)prefix.Length..].ToArray()), Encoding.UTF8);
         try
         {
-            return Decode(Convert.FromBase64String(from.ReadString()));
+            return Decode(Convert.FromBase64String(reader.ReadString()));
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or IOException)
         {
@@ -66,18 +66,18 @@ internal static class CoordinationRow
     }
 
     /// <summary>Writes the fields of a silo's entry that precede the role name. The role name holds the register's data, in Base64.</summary>
-    private static void WriteStart(BinaryWriter to)
+    private static void WritePrefix(BinaryWriter writer)
     {
-        to.Write(RowVersion);
-        to.Write(NoSilo);
-        to.Write(Dead);
-        to.Write(NoSuspicions);
-        to.Write(0); // proxy port
-        to.Write(true); // host name
-        to.Write("");
-        to.Write(true); // silo name
-        to.Write("locks and store");
-        to.Write(true); // role name
+        writer.Write(RowVersion);
+        writer.Write(PlaceholderSiloAddress);
+        writer.Write(DeadStatus);
+        writer.Write(NoSuspicions);
+        writer.Write(0); // proxy port
+        writer.Write(true); // host name
+        writer.Write("");
+        writer.Write(true); // silo name
+        writer.Write("locks and store");
+        writer.Write(true); // role name
     }
 
     private static byte[] Encode(RegisterOrigin origin) => WireEncoding.Encode(origin, static (ref WireWriter writer, RegisterOrigin item) =>

@@ -13,76 +13,76 @@ internal sealed partial record CoordinationState
     /// </summary>
     public CoordinationState Apply(CoordinationChange change, out CoordinationResult result)
     {
-        var start = (Version == 0 || Locks.IsPaused) && change.Floor > Version ? Begin(change.Floor) : this;
+        var baseState = (Version == 0 || Locks.IsPaused) && change.Floor > Version ? StartAtVersion(change.Floor) : this;
         (var after, result) = change switch
         {
-            RenewLease renew => Locks.Leases.TryGetValue(renew.Lease, out var lease) ? (this, new CoordinationResult(CoordinationOutcome.Done, Version) { Held = [.. Locks.HeldBy(lease)] }) : Answer(CoordinationOutcome.Ended),
-            OpenLease open => start.Open(open),
-            CloseLease close => start.End([close.Lease]).Answer(),
-            WatchState watch => start.Watch(watch),
-            RequestLock request => start.Request(request),
-            ReleaseLock release => start.Release(release),
-            WriteStore write => start.Write(write),
-            AdvanceTime time => start.Advance(time).Answer(),
-            RestoreState restore => Version == 0 ? (restore.State with { OwnLeaseTime = OwnLeaseTime }).Answer() : Answer(CoordinationOutcome.Refused),
+            RenewLease renew => Locks.Leases.TryGetValue(renew.Lease, out var lease) ? (this, new CoordinationResult(CoordinationOutcome.Done, Version) { HeldLocks = [.. Locks.HeldBy(lease)] }) : WithResult(CoordinationOutcome.Ended),
+            OpenLease open => baseState.Open(open),
+            CloseLease close => baseState.EndLeases([close.Lease]).WithResult(),
+            SetWatching watch => baseState.Watch(watch),
+            RequestLock request => baseState.Request(request),
+            ReleaseLock release => baseState.Release(release),
+            WriteStore write => baseState.Write(write),
+            AdvanceTime time => baseState.Advance(time).WithResult(),
+            RestoreState restore => Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),
             _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Not an operation."),
         };
-        return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after.Trim();
+        return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after.TrimChangeLog();
     }
 
-    private CoordinationState Begin(long floor) => this with { Version = floor, Store = Store with { Log = new ChangeLog(floor, [], 0) } };
+    private CoordinationState StartAtVersion(long floor) => this with { Version = floor, Store = Store with { Log = new ChangeLog(floor, [], 0) } };
 
-    private (CoordinationState After, CoordinationResult Result) Answer(CoordinationOutcome outcome = CoordinationOutcome.Done, long number = 0) =>
+    private (CoordinationState After, CoordinationResult Result) WithResult(CoordinationOutcome outcome = CoordinationOutcome.Done, long number = 0) =>
         (this, new CoordinationResult(outcome, Version, number));
 
     /// <summary>Opens a lease. First ends any earlier lease of the same node and generation, because the node has abandoned that lease.</summary>
     private (CoordinationState After, CoordinationResult Result) Open(OpenLease open)
     {
-        var state = End(Locks.Leases.Where(lease => lease.Value.Owner == open.Owner).Select(lease => lease.Key));
+        var state = EndLeases(Locks.Leases.Where(lease => lease.Value.Owner == open.Owner).Select(lease => lease.Key));
         var number = state.Version + 1;
         var after = state with
         {
             Version = number,
-            LongestLease = open.Time > LongestLease ? open.Time : LongestLease,
-            Locks = state.Locks.Open(new NodeLease(open.Owner, open.Time, open.Address) { Watches = open.Watches }, number),
+            LongestLease = open.Duration > LongestLease ? open.Duration : LongestLease,
+            Locks = state.Locks.AddLease(new NodeLease(open.Owner, open.Duration, open.Address) { Watches = open.Watches }, number),
         };
-        return after.Bytes > CoordinationLimits.MaxBytes ? Answer(CoordinationOutcome.Full, after.Bytes) : after.Answer(number: number);
+        return after.Bytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.Bytes) : after.WithResult(number: number);
     }
 
-    private (CoordinationState After, CoordinationResult Result) Watch(WatchState watch) => Locks.Leases.ContainsKey(watch.Lease)
-        ? (this with { Locks = Locks.Watch(watch.Lease, watch.Watches) }).Answer()
-        : Answer(CoordinationOutcome.Ended);
+    private (CoordinationState After, CoordinationResult Result) Watch(SetWatching watch) => Locks.Leases.ContainsKey(watch.Lease)
+        ? (this with { Locks = Locks.Watch(watch.Lease, watch.Watches) }).WithResult()
+        : WithResult(CoordinationOutcome.Ended);
 
     private (CoordinationState After, CoordinationResult Result) Request(RequestLock request)
     {
         if (!Locks.Leases.TryGetValue(request.Lease, out var lease))
         {
-            return Answer(CoordinationOutcome.Ended);
+            return WithResult(CoordinationOutcome.Ended);
         }
 
         if (lease.Requests.TryGetValue(request.Request, out var claim))
         {
             var isHeld = Locks.Locks[claim.Lock].Holders.ContainsKey(claim.Key);
-            return isHeld ? Answer(number: claim.Key) : Answer(CoordinationOutcome.Waiting);
+            return isHeld ? WithResult(number: claim.Key) : WithResult(CoordinationOutcome.Waiting);
         }
 
-        var state = Locks.Locks.GetValueOrDefault(request.Name);
-        if (state is not null && state.Permits != request.Terms.Permits)
+        var lockState = Locks.Locks.GetValueOrDefault(request.Name);
+        if (lockState is not null && lockState.Permits != request.Terms.Permits)
         {
-            return Answer(CoordinationOutcome.OtherTerms, state.Permits);
+            return WithResult(CoordinationOutcome.PermitsMismatch, lockState.Permits);
         }
 
-        if (!request.Waits && (Locks.IsPaused || state is { Waiting.IsEmpty: false } || state?.Admits(request.Terms.IsShared) == false))
+        if (!request.Waits && (Locks.IsPaused || lockState is { Waiting.IsEmpty: false } || lockState?.CanGrant(request.Terms.IsShared) == false))
         {
-            return Answer(CoordinationOutcome.Refused);
+            return WithResult(CoordinationOutcome.Refused);
         }
 
         var version = Version;
         var locks = Locks.Add(request.Name, request.Terms, new LockRequest(request.Lease, request.Request, request.Terms.IsShared), ref version);
         var after = this with { Version = version, Locks = locks };
-        return after.Bytes > CoordinationLimits.MaxBytes ? Answer(CoordinationOutcome.Full, after.Bytes)
-            : locks.Locks[request.Name].Holders.ContainsKey(version) ? after.Answer(number: version)
-            : after.Answer(CoordinationOutcome.Waiting);
+        return after.Bytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.Bytes)
+            : locks.Locks[request.Name].Holders.ContainsKey(version) ? after.WithResult(number: version)
+            : after.WithResult(CoordinationOutcome.Waiting);
     }
 
     private (CoordinationState After, CoordinationResult Result) Release(ReleaseLock release)
@@ -90,29 +90,29 @@ internal sealed partial record CoordinationState
         List<long> ended = [];
         var version = Version;
         var locks = Locks.Remove(release.Lease, release.Request, release.Next, ref version, ended);
-        return ReferenceEquals(locks, Locks) ? Answer(CoordinationOutcome.Ended) : With(locks, version, ended).Answer();
+        return ReferenceEquals(locks, Locks) ? WithResult(CoordinationOutcome.Ended) : WithEndedLocks(locks, version, ended).WithResult();
     }
 
-    private CoordinationState End(IEnumerable<long> leases)
+    private CoordinationState EndLeases(IEnumerable<long> leases)
     {
         List<long> ended = [];
         var (locks, version) = (Locks, Version);
         foreach (var lease in leases)
         {
-            locks = locks.End(lease, ref version, ended);
+            locks = locks.EndLease(lease, ref version, ended);
         }
 
-        return ReferenceEquals(locks, Locks) ? this : With(locks, version, ended);
+        return ReferenceEquals(locks, Locks) ? this : WithEndedLocks(locks, version, ended);
     }
 
     /// <summary>Builds the state after locks or leases have ended, and removes the store entries that were bound to them.</summary>
-    private CoordinationState With(LockTable locks, long version, List<long> ended)
+    private CoordinationState WithEndedLocks(LockTable locks, long version, List<long> ended)
     {
         var store = Store;
         version++;
         foreach (var number in ended)
         {
-            store = store.End(number, version);
+            store = store.RemoveBoundTo(number, version);
         }
 
         return this with { Version = version, Locks = locks, Store = store };
@@ -120,7 +120,7 @@ internal sealed partial record CoordinationState
 
     private CoordinationState Advance(AdvanceTime time)
     {
-        var state = End(time.Ended);
+        var state = EndLeases(time.ExpiredLeases);
         var clock = time.Clock > Clock ? time.Clock : Clock;
         var version = Version == 0 ? 0 : state.Version + 1; // stays 0 until an operation with a Floor sets the first version
         state = state with { Version = version, Clock = clock, Store = state.Store.Expire(clock, version) };
@@ -133,9 +133,9 @@ internal sealed partial record CoordinationState
     {
         foreach (var condition in write.Conditions)
         {
-            if (!Holds(condition))
+            if (!IsSatisfied(condition))
             {
-                return Answer(condition.Kind == StoreConditionKind.Held ? CoordinationOutcome.Ended : CoordinationOutcome.Refused);
+                return WithResult(condition.Kind == StoreConditionKind.Held ? CoordinationOutcome.Ended : CoordinationOutcome.Refused);
             }
         }
 
@@ -144,22 +144,22 @@ internal sealed partial record CoordinationState
         {
             switch (edit)
             {
-                case SetEntry set when set.EndsWith > 0 && !Locks.IsInUse(set.EndsWith):
-                    return Answer(CoordinationOutcome.Ended);
+                case SetEntry set when set.BoundTo > 0 && !Locks.IsInUse(set.BoundTo):
+                    return WithResult(CoordinationOutcome.Ended);
                 case SetEntry set:
                     store = store.Put(new StoredEntry(set.Key, set.Kind, set.Value, version)
                     {
                         Expires = set.TimeToLive > TimeSpan.Zero ? Clock + set.TimeToLive : TimeSpan.Zero,
-                        EndsWith = set.EndsWith,
+                        BoundTo = set.BoundTo,
                     });
                     break;
-                case AddToEntry add when StoreEntries.Add(store.Find(add.Key), add.Amount) is { } added:
+                case AddToEntry add when StoreEntries.ComputeSum(store.Find(add.Key), add.Amount) is { } newValue:
                     var entry = store.Find(add.Key) ?? new StoredEntry(add.Key, PayloadKind.Text, default, version);
-                    store = store.Put(entry with { Value = Encoding.UTF8.GetBytes(added.ToString(CultureInfo.InvariantCulture)), Version = version });
-                    sum = added;
+                    store = store.Put(entry with { Value = Encoding.UTF8.GetBytes(newValue.ToString(CultureInfo.InvariantCulture)), Version = version });
+                    sum = newValue;
                     break;
                 case AddToEntry:
-                    return Answer(CoordinationOutcome.NoNumber);
+                    return WithResult(CoordinationOutcome.InvalidNumber);
                 default:
                     store = store.Remove(edit.Key, version);
                     break;
@@ -168,13 +168,13 @@ internal sealed partial record CoordinationState
 
         if (store.Bytes > Store.Bytes && store.Bytes + Unknown.Length + Math.Max(Locks.Bytes, CoordinationLimits.LockReserve) > CoordinationLimits.MaxBytes)
         {
-            return Answer(CoordinationOutcome.Full);
+            return WithResult(CoordinationOutcome.Full);
         }
 
-        return ReferenceEquals(store, Store) ? Answer() : (this with { Version = version, Store = store }).Answer(number: sum);
+        return ReferenceEquals(store, Store) ? WithResult() : (this with { Version = version, Store = store }).WithResult(number: sum);
     }
 
-    private bool Holds(in StoreCondition condition) => condition.Kind switch
+    private bool IsSatisfied(in StoreCondition condition) => condition.Kind switch
     {
         StoreConditionKind.Absent => Find(condition.Key) is null,
         StoreConditionKind.Exists => Find(condition.Key) is not null,
@@ -184,7 +184,7 @@ internal sealed partial record CoordinationState
     };
 
     /// <summary>Drops the oldest changes from the store's change log, so that the whole state stays within its size limit.</summary>
-    private CoordinationState Trim()
+    private CoordinationState TrimChangeLog()
     {
         var log = Store.Log.Trim(CoordinationLimits.MaxBytes - Bytes, entry => Find(entry.Key)?.Version == entry.Version);
         return ReferenceEquals(log, Store.Log) ? this : this with { Store = Store with { Log = log } };

@@ -11,7 +11,7 @@ internal sealed partial record CoordinationState : IRegisterState
     /// The gap between the highest known version of a lost register and the first version of its successor, the register that replaces it. The lost register
     /// may have reached later versions, but only in its last few seconds, which use far fewer versions than this gap.
     /// </summary>
-    public const long SuccessorJump = 1L << 32;
+    public const long SuccessorVersionGap = 1L << 32;
 
     public static CoordinationState Empty { get; } = new();
 
@@ -44,7 +44,7 @@ internal sealed partial record CoordinationState : IRegisterState
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
     /// <summary>The lease duration that this node uses. It is local, and not part of the value that the voters agree on.</summary>
-    public TimeSpan OwnLeaseTime { get; init; } = CoordinationLimits.DefaultLeaseTime;
+    public TimeSpan LocalLeaseTime { get; init; } = CoordinationLimits.DefaultLeaseTime;
 
     public long Height => Version;
 
@@ -68,9 +68,9 @@ internal sealed partial record CoordinationState : IRegisterState
 
     public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
     {
-        var answer = new CoordinationResult(CoordinationOutcome.Unknown, Version);
-        var after = OperationFormat.TryRead(change, out var read) ? Apply(read, out answer) : this;
-        result = OperationFormat.Encode(answer);
+        var operationResult = new CoordinationResult(CoordinationOutcome.Unsupported, Version);
+        var after = OperationFormat.TryRead(change, out var operation) ? Apply(operation, out operationResult) : this;
+        result = OperationFormat.Encode(operationResult);
         return after;
     }
 
@@ -80,9 +80,9 @@ internal sealed partial record CoordinationState : IRegisterState
     /// Creates the change that initializes a successor from this state. All leases and locks of the lost register end. Their holders may not know that yet, so
     /// the successor grants no lock until the longest lease has certainly expired.
     /// </summary>
-    public ReadOnlyMemory<byte> Succeed(long above)
+    public ReadOnlyMemory<byte> CreateSuccessorChange(long above)
     {
-        var version = Math.Max(above, Version) + SuccessorJump;
+        var version = Math.Max(above, Version) + SuccessorVersionGap;
         var store = Store;
         foreach (var entry in Store.Bound)
         {
@@ -92,7 +92,7 @@ internal sealed partial record CoordinationState : IRegisterState
         return OperationFormat.Encode(new RestoreState(this with
         {
             Version = version,
-            Pause = LongestLease > OwnLeaseTime ? LongestLease : OwnLeaseTime,
+            Pause = LongestLease > LocalLeaseTime ? LongestLease : LocalLeaseTime,
             Locks = LockTable.Empty with { IsPaused = true },
             Store = store with { Log = new ChangeLog(version, [], 0) },
         }));

@@ -7,7 +7,7 @@ internal sealed class CoordinationStateBuilder
 {
     public Dictionary<long, NodeLease> Leases { get; } = [];
 
-    public Dictionary<string, LockState> Names { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, LockState> LocksByName { get; } = new(StringComparer.Ordinal);
 
     public Dictionary<string, StoredEntry> Entries { get; } = new(StringComparer.Ordinal);
 
@@ -16,17 +16,17 @@ internal sealed class CoordinationStateBuilder
     /// <summary>
     /// Builds the leases and locks. Returns null if a request refers to an unknown lease, or if two requests of a lease have the same number.
     /// </summary>
-    public LockTable? Locks(bool isPaused)
+    public LockTable? BuildLocks(bool isPaused)
     {
         var requests = Leases.Keys.ToDictionary(static number => number, static _ => ImmutableSortedDictionary.CreateBuilder<long, (string, long)>());
         var grants = ImmutableSortedSet.CreateBuilder<LockGrant>();
         var bytes = 0;
-        foreach (var (name, state) in Names)
+        foreach (var (name, state) in LocksByName)
         {
             bytes += LockTable.SizeOf(name, state);
             foreach (var (key, request) in state.Holders.Concat(state.Waiting))
             {
-                if (!requests.TryGetValue(request.Lease, out var own) || !own.TryAdd(request.Number, (name, key)))
+                if (!requests.TryGetValue(request.Lease, out var leaseRequests) || !leaseRequests.TryAdd(request.Number, (name, key)))
                 {
                     return null;
                 }
@@ -40,7 +40,7 @@ internal sealed class CoordinationStateBuilder
         return LockTable.Empty with
         {
             Leases = Leases.ToImmutableSortedDictionary(static lease => lease.Key, lease => lease.Value with { Requests = requests[lease.Key].ToImmutable() }),
-            Locks = Names.ToImmutableSortedDictionary(StringComparer.Ordinal),
+            Locks = LocksByName.ToImmutableSortedDictionary(StringComparer.Ordinal),
             Watching = [.. Leases.Where(static lease => lease.Value.Watches).Select(static lease => lease.Key)],
             Grants = grants.ToImmutable(),
             Bytes = bytes + Leases.Values.Sum(LockTable.SizeOf),
@@ -48,17 +48,17 @@ internal sealed class CoordinationStateBuilder
         };
     }
 
-    public StoreEntries Store(long start)
+    public StoreEntries BuildStore(long logStart)
     {
         var changes = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = Entries.GetValueOrDefault(item.Change.Key) } : item.Change).ToImmutableList();
-        var replaced = Changes.Sum(static item => item.Change.Entry?.Value.Length ?? 0);
+        var replacedBytes = Changes.Sum(static item => item.Change.Entry?.Value.Length ?? 0);
         return StoreEntries.Empty with
         {
             Entries = Entries.Values.ToImmutableSortedSet(StoredEntry.ByKey),
-            Expiring = [.. Entries.Values.Where(static entry => entry.Expires > TimeSpan.Zero).Select(static entry => new EntryMark(entry.Expires.Ticks, entry.Key))],
-            Bound = [.. Entries.Values.Where(static entry => entry.EndsWith > 0).Select(static entry => new EntryMark(entry.EndsWith, entry.Key))],
+            Expiring = [.. Entries.Values.Where(static entry => entry.Expires > TimeSpan.Zero).Select(static entry => new EntryIndexKey(entry.Expires.Ticks, entry.Key))],
+            Bound = [.. Entries.Values.Where(static entry => entry.BoundTo > 0).Select(static entry => new EntryIndexKey(entry.BoundTo, entry.Key))],
             Bytes = Entries.Values.Sum(StoreEntries.SizeOf),
-            Log = new ChangeLog(start, changes, changes.Sum(ChangeLog.SizeOf) + replaced),
+            Log = new ChangeLog(logStart, changes, changes.Sum(ChangeLog.SizeOf) + replacedBytes),
         };
     }
 }

@@ -6,7 +6,7 @@ namespace Gossip.Coordination;
 internal static class CoordinationWatch
 {
     /// <summary>The delay before retrying a read that no majority of the voters answered.</summary>
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Returns the state as soon as it can be read, and then each new state that the node learns of.</summary>
     public static async IAsyncEnumerable<CoordinationState> WatchAsync(this ICoordinationNode node, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -14,7 +14,7 @@ internal static class CoordinationWatch
         await node.WaitForViewAsync(static _ => true, cancellationToken).ConfigureAwait(false);
         while (!await IsAvailableAsync(node, cancellationToken).ConfigureAwait(false))
         {
-            await Task.Delay(RetryPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(RetryDelay, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
 
         await foreach (var state in node.Coordination.WatchAsync(cancellationToken).ConfigureAwait(false))

@@ -11,10 +11,10 @@ internal static class EditFormat
     private const int KindField = 1;
     private const int KeyField = 2;
     private const int NumberField = 3;
-    private const int PayloadField = 4;
+    private const int ValueKindField = 4;
     private const int ValueField = 5;
     private const int TimeToLiveField = 6;
-    private const int EndsWithField = 7;
+    private const int BoundToField = 7;
 
     private enum Kind
     {
@@ -46,10 +46,10 @@ internal static class EditFormat
             {
                 case SetEntry set:
                     writer.Number(KindField, (int)Kind.Set);
-                    writer.Number(PayloadField, (int)set.Kind);
+                    writer.Number(ValueKindField, (int)set.Kind);
                     writer.Bytes(ValueField, set.Value.Span);
                     writer.Number(TimeToLiveField, (ulong)set.TimeToLive.Ticks);
-                    writer.Number(EndsWithField, (ulong)set.EndsWith);
+                    writer.Number(BoundToField, (ulong)set.BoundTo);
                     break;
                 case AddToEntry add:
                     writer.Number(KindField, (int)Kind.Add);
@@ -73,10 +73,10 @@ internal static class EditFormat
 
     public static bool TryRead(ReadOnlySpan<byte> bytes, out StoreEdit edit)
     {
-        var good = TryRead(bytes, out Fields fields) && (fields.TimeToLive | fields.EndsWith) <= long.MaxValue / 2; // so that clock + TTL cannot overflow
+        var good = TryRead(bytes, out Fields fields) && (fields.TimeToLive | fields.BoundTo) <= long.MaxValue / 2; // so that clock + TTL cannot overflow
         edit = (Kind)fields.Kind switch
         {
-            Kind.Set when good => new SetEntry(fields.Key, (PayloadKind)fields.Payload, fields.Value, TimeSpan.FromTicks((long)fields.TimeToLive), (long)fields.EndsWith),
+            Kind.Set when good => new SetEntry(fields.Key, (PayloadKind)fields.ValueKind, fields.Value, TimeSpan.FromTicks((long)fields.TimeToLive), (long)fields.BoundTo),
             Kind.Delete when good => new DeleteEntry(fields.Key),
             Kind.Add when good => new AddToEntry(fields.Key, (long)fields.Number),
             _ => null!,
@@ -102,8 +102,8 @@ internal static class EditFormat
                 case NumberField:
                     reader.Read(ref fields.Number);
                     break;
-                case PayloadField:
-                    reader.Read(ref fields.Payload);
+                case ValueKindField:
+                    reader.Read(ref fields.ValueKind);
                     break;
                 case ValueField:
                     good = reader.Type == WireType.Bytes && reader.Bytes.Length <= CoordinationLimits.MaxValueBytes;
@@ -112,8 +112,8 @@ internal static class EditFormat
                 case TimeToLiveField:
                     reader.Read(ref fields.TimeToLive);
                     break;
-                case EndsWithField:
-                    reader.Read(ref fields.EndsWith);
+                case BoundToField:
+                    reader.Read(ref fields.BoundTo);
                     break;
                 default:
                     return false;
@@ -128,9 +128,9 @@ internal static class EditFormat
         public int Kind;
         public string Key;
         public ulong Number;
-        public int Payload;
+        public int ValueKind;
         public byte[] Value;
         public ulong TimeToLive;
-        public ulong EndsWith;
+        public ulong BoundTo;
     }
 }

@@ -15,14 +15,14 @@ internal interface ICoordination
     /// <summary>Requests a lock, and waits in the lock's queue until this node holds it.</summary>
     /// <param name="name">The name of the lock: 1 to <see cref="CoordinationLimits.MaxNameBytes"/> bytes of UTF-8.</param>
     /// <param name="terms">The sharing rules of the lock.</param>
-    /// <param name="patience">
+    /// <param name="timeout">
     /// How long to wait in the queue. With zero, the request is never queued. With <see cref="Timeout.InfiniteTimeSpan"/>, the call waits indefinitely, even
     /// while no majority is available.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. If the lock is granted nevertheless, it is released.</param>
     /// <returns>The lock, or null if it did not become available in time.</returns>
     /// <exception cref="LockTermsException">Other requests for this lock allow a different number of holders.</exception>
-    ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan patience, CancellationToken cancellationToken);
+    ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken);
 
     /// <summary>Reads the state of all locks and the store. The result includes every change that completed before the call.</summary>
     ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken);

@@ -13,5 +13,5 @@ internal interface ICoordinationNode
     Task<ClusterView> WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken);
 
     /// <summary>Reports an event to the node's event hooks.</summary>
-    void Report(NodeEvent happened);
+    void Report(NodeEvent nodeEvent);
 }

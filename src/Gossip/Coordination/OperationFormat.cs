@@ -27,10 +27,10 @@ internal static class OperationFormat
     private const int NextField = 13;
     private const int ConditionField = 14;
     private const int EditField = 15;
-    private const int EndedField = 16;
+    private const int ExpiredLeaseField = 16;
     private const int EndsPauseField = 17;
     private const int StateField = 18;
-    private const int TimedField = 19;
+    private const int HasTimeToLiveField = 19;
 
     private const int OutcomeField = 1;
     private const int VersionField = 2;
@@ -51,7 +51,7 @@ internal static class OperationFormat
         Request = 5,
         Release = 6,
         Write = 7,
-        Keep = 8,
+        AdvanceTime = 8,
         Restore = 9,
     }
 
@@ -62,7 +62,7 @@ internal static class OperationFormat
             writer.Number(OutcomeField, (int)item.Outcome);
             writer.Number(VersionField, (ulong)item.Version);
             writer.Number(NumberField, (ulong)item.Number);
-            foreach (var grant in item.Held)
+            foreach (var grant in item.HeldLocks)
             {
                 var mark = writer.Begin(HeldField);
                 writer.Number(TokenField, (ulong)grant.Token);
@@ -97,8 +97,8 @@ internal static class OperationFormat
             }
         }
 
-        result = new CoordinationResult((CoordinationOutcome)outcome, (long)version, (long)number) { Held = held.ToImmutable() };
-        return !reader.Malformed && outcome <= (int)CoordinationOutcome.Unknown;
+        result = new CoordinationResult((CoordinationOutcome)outcome, (long)version, (long)number) { HeldLocks = held.ToImmutable() };
+        return !reader.Malformed && outcome <= (int)CoordinationOutcome.Unsupported;
     }
 
     private static LockGrant ReadGrant(ReadOnlySpan<byte> bytes)
@@ -123,13 +123,13 @@ internal static class OperationFormat
 
     /// <summary>Reads only the fields that the coordinator (the node that proposes changes) needs before it applies an operation. Copies nothing.</summary>
     /// <param name="bytes">The operation.</param>
-    /// <param name="isTimed">Whether the operation writes an entry with a time to live.</param>
+    /// <param name="hasTimeToLive">Whether the operation writes an entry with a time to live.</param>
     /// <returns>The number of the lease that the operation renews; 0 if it is not a renewal.</returns>
-    public static long ReadHeader(ReadOnlySpan<byte> bytes, out bool isTimed)
+    public static long ReadHeader(ReadOnlySpan<byte> bytes, out bool hasTimeToLive)
     {
         var kind = 0;
         ulong lease = 0;
-        isTimed = false;
+        hasTimeToLive = false;
         var reader = new WireReader(bytes);
         while (reader.Next())
         {
@@ -141,8 +141,8 @@ internal static class OperationFormat
                 case LeaseField:
                     reader.Read(ref lease);
                     break;
-                case TimedField:
-                    reader.Read(ref isTimed);
+                case HasTimeToLiveField:
+                    reader.Read(ref hasTimeToLive);
                     break;
             }
         }
@@ -166,7 +166,7 @@ internal static class OperationFormat
             }
         }
 
-        return (Kind)kind is Kind.Keep or Kind.Restore;
+        return (Kind)kind is Kind.AdvanceTime or Kind.Restore;
     }
 
     public static byte[] Encode(CoordinationChange change) => WireEncoding.Encode(change, Write, SizeHint);
@@ -183,7 +183,7 @@ internal static class OperationFormat
         var next = default(NodeId);
         var conditions = ImmutableArray.CreateBuilder<StoreCondition>();
         var edits = ImmutableArray.CreateBuilder<StoreEdit>();
-        var ended = ImmutableArray.CreateBuilder<long>();
+        var expiredLeases = ImmutableArray.CreateBuilder<long>();
         CoordinationState? state = null;
         var good = true;
         var reader = new WireReader(bytes);
@@ -238,13 +238,13 @@ internal static class OperationFormat
                     good = EditFormat.TryRead(reader.Bytes, out StoreEdit edit) && edits.Count < CoordinationLimits.MaxEdits && !edits.Any(other => other.Key == edit.Key);
                     edits.Add(edit);
                     break;
-                case EndedField:
-                    ended.Add((long)reader.Number);
+                case ExpiredLeaseField:
+                    expiredLeases.Add((long)reader.Number);
                     break;
                 case EndsPauseField:
                     reader.Read(ref endsPause);
                     break;
-                case TimedField:
+                case HasTimeToLiveField:
                     break; // only ReadHeader needs this field; the edits contain the same information
                 case StateField:
                     good = CoordinationFormat.TryReadState(reader.Bytes, out state);
@@ -262,21 +262,21 @@ internal static class OperationFormat
         }
 
         var (span, terms) = (TimeSpan.FromTicks((long)time), new LockTerms(permits, shared));
-        CoordinationChange? read = (Kind)kind switch
+        CoordinationChange? operation = (Kind)kind switch
         {
             Kind.Open when span >= CoordinationLimits.MinLeaseTime && span <= CoordinationLimits.MaxLeaseTime => new OpenLease(owner, span, address, watches),
             Kind.Renew => new RenewLease((long)lease),
             Kind.Close => new CloseLease((long)lease),
-            Kind.Watch => new WatchState((long)lease, watches),
+            Kind.Watch => new SetWatching((long)lease, watches),
             Kind.Request when name.Length > 0 && permits is > 0 and <= CoordinationLimits.MaxPermits => new RequestLock((long)lease, (long)request, name, terms, waits),
             Kind.Release => new ReleaseLock((long)lease, (long)request, next),
             Kind.Write => new WriteStore(conditions.ToImmutable(), edits.ToImmutable()),
-            Kind.Keep => new AdvanceTime(ended.ToImmutable(), span, endsPause),
+            Kind.AdvanceTime => new AdvanceTime(expiredLeases.ToImmutable(), span, endsPause),
             Kind.Restore when state is not null => new RestoreState(state),
             _ => null,
         };
-        change = read is null ? null! : read with { Floor = (long)floor };
-        return read is not null;
+        change = operation is null ? null! : operation with { Floor = (long)floor };
+        return operation is not null;
     }
 
     private static void Write(ref WireWriter writer, CoordinationChange change)
@@ -287,7 +287,7 @@ internal static class OperationFormat
             case OpenLease open:
                 writer.Number(KindField, (int)Kind.Open);
                 AgreementFields.Write(ref writer, OwnerField, open.Owner);
-                writer.Number(TimeField, (ulong)open.Time.Ticks);
+                writer.Number(TimeField, (ulong)open.Duration.Ticks);
                 writer.Text(AddressField, open.Address);
                 writer.Flag(WatchesField, open.Watches);
                 break;
@@ -299,7 +299,7 @@ internal static class OperationFormat
                 writer.Number(KindField, (int)Kind.Close);
                 writer.Number(LeaseField, (ulong)close.Lease);
                 break;
-            case WatchState watch:
+            case SetWatching watch:
                 writer.Number(KindField, (int)Kind.Watch);
                 writer.Number(LeaseField, (ulong)watch.Lease);
                 writer.Flag(WatchesField, watch.Watches);
@@ -319,12 +319,12 @@ internal static class OperationFormat
                 break;
             case WriteStore write:
                 writer.Number(KindField, (int)Kind.Write);
-                writer.Flag(TimedField, write.Edits.Any(static edit => edit is SetEntry { TimeToLive.Ticks: > 0 }));
+                writer.Flag(HasTimeToLiveField, write.Edits.Any(static edit => edit is SetEntry { TimeToLive.Ticks: > 0 }));
                 EditFormat.Write(ref writer, ConditionField, write.Conditions);
                 EditFormat.Write(ref writer, EditField, write.Edits);
                 break;
-            case AdvanceTime keep:
-                Write(ref writer, keep);
+            case AdvanceTime advance:
+                Write(ref writer, advance);
                 break;
             case RestoreState restore:
                 writer.Number(KindField, (int)Kind.Restore);
@@ -344,14 +344,14 @@ internal static class OperationFormat
         writer.Flag(WaitsField, request.Waits);
     }
 
-    private static void Write(ref WireWriter writer, AdvanceTime keep)
+    private static void Write(ref WireWriter writer, AdvanceTime advance)
     {
-        writer.Number(KindField, (int)Kind.Keep);
-        writer.Number(TimeField, (ulong)keep.Clock.Ticks);
-        writer.Flag(EndsPauseField, keep.EndsPause);
-        foreach (var lease in keep.Ended)
+        writer.Number(KindField, (int)Kind.AdvanceTime);
+        writer.Number(TimeField, (ulong)advance.Clock.Ticks);
+        writer.Flag(EndsPauseField, advance.EndsPause);
+        foreach (var lease in advance.ExpiredLeases)
         {
-            writer.Number(EndedField, (ulong)lease);
+            writer.Number(ExpiredLeaseField, (ulong)lease);
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Gossip.Discovery;
 internal static class SeedEndpoints
 {
     /// <summary>127.0.1.1, the address to which Debian's hosts file maps the machine's own name.</summary>
-    private static readonly Bits128 OwnName = NodeEndpoint.FromIpv4(0x7f000101, 0).Address;
+    private static readonly Bits128 DebianHostnameAddress = NodeEndpoint.FromIpv4(0x7f000101, 0).Address;
 
     /// <summary>Gets the endpoints that belong neither to this node nor to a known node.</summary>
     /// <remarks>
@@ -14,13 +14,13 @@ internal static class SeedEndpoints
     /// may resolve to a loopback address. If the name belongs to this node or a known node, these extra addresses are left out as well. Dialling them would
     /// always fail.
     /// </remarks>
-    public static List<NodeEndpoint> Unknown(IReadOnlyList<NodeEndpoint> endpoints, NodeEndpoint self, Func<NodeEndpoint, bool> isKnown)
+    public static List<NodeEndpoint> SelectUnknown(IReadOnlyList<NodeEndpoint> endpoints, NodeEndpoint self, Func<NodeEndpoint, bool> isKnown)
     {
         List<NodeEndpoint> known = [.. endpoints.Where(endpoint =>
-            endpoint.SharesWayWith(self) || (endpoint.Address == OwnName && endpoint.Port == self.Port && !self.IsLoopback) || isKnown(endpoint))];
-        return [.. endpoints.Where(endpoint => !known.Contains(endpoint) && !known.Exists(other => AreOneLocalhost(endpoint, other)))];
+            endpoint.SharesAddressWith(self) || (endpoint.Address == DebianHostnameAddress && endpoint.Port == self.Port && !self.IsLoopback) || isKnown(endpoint))];
+        return [.. endpoints.Where(endpoint => !known.Contains(endpoint) && !known.Exists(other => AreLoopbackCounterparts(endpoint, other)))];
     }
 
-    private static bool AreOneLocalhost(in NodeEndpoint one, in NodeEndpoint other) =>
+    private static bool AreLoopbackCounterparts(in NodeEndpoint one, in NodeEndpoint other) =>
         one.IsLoopback && other.IsLoopback && one.Port == other.Port && one.IsIpv4 != other.IsIpv4;
 }

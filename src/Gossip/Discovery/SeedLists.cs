@@ -52,22 +52,22 @@ internal sealed class FileSeeds(string path) : ISeedProvider
 internal sealed class EnvironmentSeeds(string variable) : ISeedProvider
 {
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) =>
-        new([.. TextValue.Entries(Environment.GetEnvironmentVariable(variable) ?? "")]);
+        new([.. TextValue.SplitList(Environment.GetEnvironmentVariable(variable) ?? "")]);
 
     public override string ToString() => $"the environment variable {variable}";
 }
 
 /// <summary>Reads seeds from a list in the configuration, which may be reloaded.</summary>
 /// <param name="section">The configuration section that contains the list.</param>
-/// <param name="isHosts">
+/// <param name="isAddedByHost">
 /// Whether the .NET host added this provider automatically. If so, its presence does not imply that the user has configured any seeds.
 /// </param>
-internal sealed class ConfigurationSeeds(IConfiguration section, bool isHosts = false) : ISeedProvider
+internal sealed class ConfigurationSeeds(IConfiguration section, bool isAddedByHost = false) : ISeedProvider
 {
-    public bool IsHosts => isHosts;
+    public bool IsAddedByHost => isAddedByHost;
 
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) =>
-        new([.. TextValue.Entries(section)]);
+        new([.. TextValue.SplitList(section)]);
 
     public override string ToString() => section is IConfigurationSection { Path: var path } ? $"the configuration {path}" : "the configuration";
 }

@@ -12,12 +12,12 @@ internal static class SeedLookup
     /// Creates a resolver. Host names are resolved by the given DNS servers, or by the system's resolver if none are given. The system's resolver cannot look
     /// up SRV records, so those always go through <see cref="DnsClient"/>. Search domains, timeouts and the number of attempts come from the system's settings.
     /// </summary>
-    public static SeedResolver Resolver(IEnumerable<string> dnsServers, TimeProvider time, ulong randomSeed)
+    public static SeedResolver CreateResolver(IEnumerable<string> dnsServers, TimeProvider time, ulong randomSeed)
     {
         IPEndPoint[] servers = [.. dnsServers.Select(static text => DnsSettings.TryParseServer(text, out var server) ? server : null).OfType<IPEndPoint>()];
         if (servers.Length == 0)
         {
-            return new SeedResolver(services: new DnsClient(SystemDns.Read, time, randomSeed).FindServiceAsync);
+            return new SeedResolver(serviceLookup: new DnsClient(SystemDns.Read, time, randomSeed).FindServiceAsync);
         }
 
         var client = new DnsClient(() => SystemDns.Read() with { Servers = servers }, time, randomSeed);

@@ -9,13 +9,13 @@ namespace Gossip.Discovery;
 internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProvider time, ILogger logger)
 {
     /// <summary>The longest time that a caller, such as node startup, waits for the providers' answers.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The time after which a call to a provider is cancelled. Calls to one provider never overlap, so without this limit a call that hangs on a dead
     /// connection would block all later calls.
     /// </summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// The maximum number of seeds from one provider that are tried at a time. A longer list is tried in successive batches rather than truncated, because all
@@ -24,46 +24,46 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
     public const int MaxSeeds = 1024;
 
     /// <summary>The largest number of malformed seeds of one provider that are logged individually. A path to the wrong file could produce thousands.</summary>
-    public const int MaxRefusals = 8;
+    public const int MaxLoggedMalformedSeeds = 8;
 
     private readonly Source[] _sources = [.. providers.Select(provider => new Source(provider))];
 
     public bool IsEmpty => _sources.Length == 0;
 
     /// <summary>The seeds that were not in the latest batch, because their list is too long to try at once.</summary>
-    public IEnumerable<string> Later => _sources.SelectMany(static source => source.Later);
+    public IEnumerable<string> DeferredSeeds => _sources.SelectMany(static source => source.DeferredSeeds);
 
     /// <summary>Creates the sources of a node.</summary>
     /// <param name="file">The path of a file with seeds; null for none.</param>
     /// <param name="providers">The user's providers.</param>
     /// <param name="time">The clock of the node.</param>
     /// <param name="logger">The logger for failed providers and malformed seeds.</param>
-    public static SeedSources Of(string? file, IEnumerable<ISeedProvider> providers, TimeProvider time, ILogger logger) =>
+    public static SeedSources Create(string? file, IEnumerable<ISeedProvider> providers, TimeProvider time, ILogger logger) =>
         new(file is null ? providers : [new FileSeeds(file), .. providers], time, logger);
 
     /// <summary>Asks all providers at the same time.</summary>
     /// <returns>The well-formed seeds to try next. For a provider that does not answer, its previous answer is used.</returns>
-    public async Task<IReadOnlyList<string>> AskAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> QueryAsync(CancellationToken cancellationToken)
     {
         if (IsEmpty)
         {
             return [];
         }
 
-        await Task.WhenAll(_sources.Select(source => AskAsync(source, cancellationToken))).ConfigureAwait(false);
-        return [.. _sources.SelectMany(static source => source.Next()).Distinct(StringComparer.Ordinal)];
+        await Task.WhenAll(_sources.Select(source => QueryAsync(source, cancellationToken))).ConfigureAwait(false);
+        return [.. _sources.SelectMany(static source => source.NextBatch()).Distinct(StringComparer.Ordinal)];
     }
 
-    private async Task AskAsync(Source source, CancellationToken cancellationToken)
+    private async Task QueryAsync(Source source, CancellationToken cancellationToken)
     {
         string problem;
         try
         {
             // A call that is still running is awaited again instead of starting a second one.
             source.Pending ??= Task.Run(() => GetAsync(source.Provider, cancellationToken), cancellationToken);
-            var answer = await source.Pending.WaitAsync(Timeout, time, cancellationToken).ConfigureAwait(false);
+            var answer = await source.Pending.WaitAsync(WaitTimeout, time, cancellationToken).ConfigureAwait(false);
             source.Pending = null;
-            Take(source, answer ?? []);
+            ApplyAnswer(source, answer ?? []);
             return;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -72,7 +72,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
         }
         catch (TimeoutException) when (source.Pending is { IsCompleted: false } or { IsCompletedSuccessfully: true })
         {
-            problem = $"it did not answer within {Timeout}";
+            problem = $"it did not answer within {WaitTimeout}";
         }
         catch (Exception e)
         {
@@ -89,12 +89,12 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
 
     private async Task<IReadOnlyList<string>> GetAsync(ISeedProvider provider, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(Limit, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        return await provider.GetSeedsAsync(either.Token).ConfigureAwait(false);
+        using var timeout = new CancellationTokenSource(CallTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        return await provider.GetSeedsAsync(linked.Token).ConfigureAwait(false);
     }
 
-    private void Take(Source source, IReadOnlyList<string> answer)
+    private void ApplyAnswer(Source source, IReadOnlyList<string> answer)
     {
         if (source.Problem is not null)
         {
@@ -102,29 +102,29 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
             DiscoveryLog.SeedProviderRecovered(logger, source.Name, answer.Count);
         }
 
-        if (source.Answers.SequenceEqual(answer, StringComparer.Ordinal))
+        if (source.LastAnswer.SequenceEqual(answer, StringComparer.Ordinal))
         {
             return; // the same answer: its malformed seeds are already logged
         }
 
-        source.Answers = [.. answer];
+        source.LastAnswer = [.. answer];
         Dictionary<string, string> seeds = new(StringComparer.Ordinal); // by their normalized text
-        var refused = 0;
+        var malformedCount = 0;
         foreach (var seed in answer)
         {
             if (GossipAddressParser.TryParse(seed, AddressUse.Dial, out var address, out var problem))
             {
                 seeds.TryAdd(address.ToString(), seed!.Trim());
             }
-            else if (++refused <= MaxRefusals)
+            else if (++malformedCount <= MaxLoggedMalformedSeeds)
             {
-                DiscoveryLog.SeedRefused(logger, source.Name, GossipAddressParser.Refusal(seed, problem));
+                DiscoveryLog.SeedRefused(logger, source.Name, GossipAddressParser.FormatError(seed, problem));
             }
         }
 
-        if (refused > MaxRefusals)
+        if (malformedCount > MaxLoggedMalformedSeeds)
         {
-            DiscoveryLog.SeedsRefused(logger, source.Name, refused);
+            DiscoveryLog.SeedsRefused(logger, source.Name, malformedCount);
         }
 
         if (seeds.Count > MaxSeeds)
@@ -145,17 +145,17 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
 
         public Task<IReadOnlyList<string>>? Pending { get; set; }
 
-        public string[] Answers { get; set; } = [];
+        public string[] LastAnswer { get; set; } = [];
 
         public string[] Seeds { get; set; } = [];
 
         public string? Problem { get; set; }
 
-        /// <summary>The seeds that the last call to <see cref="Next"/> left out, because the list is longer than <see cref="MaxSeeds"/>.</summary>
-        public IEnumerable<string> Later => Seeds.Length <= MaxSeeds ? [] : Seeds.Skip(_next % Seeds.Length).Concat(Seeds).Take(Seeds.Length - MaxSeeds);
+        /// <summary>The seeds that the last call to <see cref="NextBatch"/> left out, because the list is longer than <see cref="MaxSeeds"/>.</summary>
+        public IEnumerable<string> DeferredSeeds => Seeds.Length <= MaxSeeds ? [] : Seeds.Skip(_next % Seeds.Length).Concat(Seeds).Take(Seeds.Length - MaxSeeds);
 
         /// <summary>Gets all seeds, or the next <see cref="MaxSeeds"/> of a longer list.</summary>
-        public IEnumerable<string> Next()
+        public IEnumerable<string> NextBatch()
         {
             if (Seeds.Length <= MaxSeeds)
             {

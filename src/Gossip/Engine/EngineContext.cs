@@ -5,14 +5,14 @@ namespace Gossip.Engine;
 /// <summary>The state that the parts of one <see cref="GossipEngine"/> share.</summary>
 internal sealed class EngineContext
 {
-    private const int PickTries = 8;
+    private const int MaxRandomPicks = 8;
 
     /// <summary>How long a node counts as a newcomer after a join, in gossip intervals. Its first view exchange should end within this time.</summary>
     private const int NewcomerIntervals = 8;
 
     private long _newcomerUntil = long.MinValue;
-    private long _agreedUntil = long.MinValue;
-    private ProtocolVersions _agreed;
+    private long _hostVersionsUntil = long.MinValue;
+    private ProtocolVersions _hostVersions;
 
     public EngineContext(EngineOptions options, Outbox outbox)
     {
@@ -50,13 +50,13 @@ internal sealed class EngineContext
     public byte Version => Math.Max(Options.Versions.Min, Versions.Max);
 
     /// <summary>
-    /// The protocol versions that all present members (alive, suspected or leaving) can read. Shortly after a join, <see cref="Agree"/> may narrow the
+    /// The protocol versions that all present members (alive, suspected or leaving) can read. Shortly after a join, <see cref="NarrowVersions"/> may narrow the
     /// range further.
     /// </summary>
-    public ProtocolVersions Versions => Now.Ticks < _agreedUntil ? Table.CommonVersions.Intersect(_agreed) : Table.CommonVersions;
+    public ProtocolVersions Versions => Now.Ticks < _hostVersionsUntil ? Table.CommonVersions.Intersect(_hostVersions) : Table.CommonVersions;
 
     /// <summary>The protocol version of the packet that was accepted last. A reply to an unknown sender uses this version.</summary>
-    public byte LastVersion { get; set; }
+    public byte LastReceivedVersion { get; set; }
 
     /// <summary>
     /// Gets the protocol version to use for one member. <see cref="Version"/> ignores dead members, but a dead member must still understand the ping that
@@ -72,10 +72,10 @@ internal sealed class EngineContext
     /// Narrows <see cref="Versions"/> for a short time to the range reported by the host, the node that accepted this node's join. That range covers members
     /// that this node does not know yet, but that may already contact it.
     /// </summary>
-    public void Agree(ProtocolVersions others)
+    public void NarrowVersions(ProtocolVersions hostVersions)
     {
-        _agreed = Now.Ticks < _agreedUntil ? _agreed.Intersect(others) : others;
-        _agreedUntil = Now.Ticks + (Timing.GossipInterval.Ticks * NewcomerIntervals);
+        _hostVersions = Now.Ticks < _hostVersionsUntil ? _hostVersions.Intersect(hostVersions) : hostVersions;
+        _hostVersionsUntil = Now.Ticks + (Timing.GossipInterval.Ticks * NewcomerIntervals);
     }
 
     /// <summary>
@@ -90,7 +90,7 @@ internal sealed class EngineContext
     public Member? PickPresent(Func<Member, bool> filter)
     {
         var slots = Table.SlotCount;
-        for (var tries = 0; tries < PickTries; tries++)
+        for (var tries = 0; tries < MaxRandomPicks; tries++)
         {
             if (Table[Random.Next(slots)] is { IsPresent: true } member && filter(member))
             {
@@ -124,5 +124,5 @@ internal sealed class EngineContext
         return true;
     }
 
-    public void BeginNewcomer() => _newcomerUntil = Now.Ticks + (Timing.GossipInterval.Ticks * NewcomerIntervals);
+    public void BeginNewcomerPeriod() => _newcomerUntil = Now.Ticks + (Timing.GossipInterval.Ticks * NewcomerIntervals);
 }

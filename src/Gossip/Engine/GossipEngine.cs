@@ -25,9 +25,9 @@ internal sealed class GossipEngine
     private readonly BroadcastRepair _repair;
     private readonly ClientContact _contact;
     private readonly PacketHandler _packets;
-    private bool _leaving;
+    private bool _isAnnouncingLeave;
     private byte _version;
-    private long _nextBlame = long.MinValue;
+    private long _nextSendFailurePenalty = long.MinValue;
 
     public GossipEngine(EngineOptions options, Outbox outbox)
     {
@@ -75,7 +75,7 @@ internal sealed class GossipEngine
     public BroadcastWindow Broadcasts => _window;
 
     /// <summary>The number of broadcasts that this node knows it has missed.</summary>
-    public int BroadcastsWanted => _repair.Wanted;
+    public int BroadcastsWanted => _repair.WantedCount;
 
     /// <summary>The largest payload, in bytes, that <see cref="TryBroadcast"/> sends as a rumour.</summary>
     public int MaxBroadcastPayload => _broadcasts.MaxPayload;
@@ -152,7 +152,7 @@ internal sealed class GossipEngine
     public void OnPacket(in Moment now, in PacketSource source, ReadOnlySpan<byte> packet)
     {
         _context.Now = now;
-        if (_context.Self.State == MemberState.Left && !_leaving)
+        if (_context.Self.State == MemberState.Left && !_isAnnouncingLeave)
         {
             _packets.Refuse(); // the node has left
             return;
@@ -169,20 +169,20 @@ internal sealed class GossipEngine
     {
         _context.Now = now;
         _detector.OnStreamFailed(endpoint, refused);
-        _contact.OnLost(endpoint);
+        _contact.OnConnectionLost(endpoint);
         _join.OnUndeliverable(endpoint);
-        _introduction.OnLost(endpoint);
-        _repair.OnLost(endpoint);
+        _introduction.OnConnectionLost(endpoint);
+        _repair.OnConnectionLost(endpoint);
     }
 
     /// <summary>Handles a datagram that could not be sent. The failure suggests that this node itself is unhealthy (Lifeguard §IV-A).</summary>
     public void OnSendFailed(in Moment now)
     {
         _context.Now = now;
-        if (now.Ticks >= _nextBlame)
+        if (now.Ticks >= _nextSendFailurePenalty)
         {
             // A burst of errors counts once.
-            _nextBlame = now.Ticks + Options.Timing.ProbeInterval.Ticks;
+            _nextSendFailurePenalty = now.Ticks + Options.Timing.ProbeInterval.Ticks;
             _context.Awareness.Worsen();
         }
     }
@@ -191,7 +191,7 @@ internal sealed class GossipEngine
     public void OnDisconnected(in Moment now, in NodeEndpoint endpoint)
     {
         _context.Now = now;
-        _repair.OnLost(endpoint);
+        _repair.OnConnectionLost(endpoint);
         if (TryProbe(now, endpoint))
         {
             _antiEntropy.OnGap(endpoint);
@@ -205,7 +205,7 @@ internal sealed class GossipEngine
     public void OnClosed(in Moment now, in NodeEndpoint endpoint)
     {
         _context.Now = now;
-        _repair.OnLost(endpoint);
+        _repair.OnConnectionLost(endpoint);
         TryProbe(now, endpoint);
     }
 
@@ -228,7 +228,7 @@ internal sealed class GossipEngine
     public void Leave(in Moment now)
     {
         _context.Now = now;
-        _leaving = true;
+        _isAnnouncingLeave = true;
         _join.Stop();
         _introduction.Stop();
         _contact.Stop();
@@ -242,7 +242,7 @@ internal sealed class GossipEngine
     }
 
     /// <summary>Stops answering packets. Call it after <see cref="Leave"/>, once the announcement is finished.</summary>
-    public void Stop() => _leaving = false;
+    public void Stop() => _isAnnouncingLeave = false;
 
     /// <summary>Changes the node's own tags and metadata atomically. A change with a null value removes its tag or key.</summary>
     /// <exception cref="MetadataLimitException">The change would exceed a limit.</exception>
@@ -253,22 +253,22 @@ internal sealed class GossipEngine
     }
 
     /// <summary>Copies the tags and metadata from the engine of this node's previous generation.</summary>
-    public void InheritFacts(in Moment now, GossipEngine last)
+    public void InheritFacts(in Moment now, GossipEngine previous)
     {
         _context.Now = now;
-        _ownFacts.Change([.. last._context.Self.Facts.Existing()]);
+        _ownFacts.Change([.. previous._context.Self.Facts.ToChanges()]);
     }
 
     /// <summary>Joins the cluster through a few of the members that this node's previous generation knew.</summary>
-    public void JoinMembersOf(in Moment now, GossipEngine last)
+    public void JoinThroughMembersOf(in Moment now, GossipEngine previous)
     {
         _context.Now = now;
-        var presented = 0;
-        foreach (var member in last.Table.All)
+        var joinCount = 0;
+        foreach (var member in previous.Table.All)
         {
-            if (member.IsPresent && member.Slot != MemberTable.LocalSlot && presented < Options.Timing.GossipFanout)
+            if (member.IsPresent && member.Slot != MemberTable.LocalSlot && joinCount < Options.Timing.GossipFanout)
             {
-                _join.Join(member.Endpoint, -(++presented)); // these joins have negative tokens, because no caller waits for them
+                _join.Join(member.Endpoint, -(++joinCount)); // these joins have negative tokens, because no caller waits for them
             }
         }
     }
@@ -303,7 +303,7 @@ internal sealed class GossipEngine
     /// <summary>After a join, asks the host (the node that accepted the join) for the members, metadata and broadcasts that this node lacks.</summary>
     private void OnAdmitted(NodeInstance host, NodeEndpoint endpoint)
     {
-        _antiEntropy.Compare(endpoint);
+        _antiEntropy.StartExchange(endpoint);
         _introduction.Begin(host, endpoint);
         _repair.OnJoined(endpoint);
     }
@@ -324,7 +324,7 @@ internal sealed class GossipEngine
         _context.Now = now;
         if (Options.IsClient)
         {
-            _contact.OnLost(endpoint);
+            _contact.OnConnectionLost(endpoint);
             return false;
         }
 

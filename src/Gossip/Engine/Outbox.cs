@@ -29,7 +29,7 @@ internal sealed class Outbox
     /// <summary>
     /// The largest buffer that <see cref="Clear"/> keeps for reuse, in bytes. Only rare operations, such as exchanging whole views, need a larger buffer.
     /// </summary>
-    private const int KeptCapacity = 512 * 1024;
+    private const int MaxRetainedCapacity = 512 * 1024;
 
     private readonly List<Transmit> _transmits = [];
     private byte[] _arena = new byte[InitialCapacity];
@@ -75,7 +75,7 @@ internal sealed class Outbox
         Events.Clear();
         ViewChanged = false;
         _used = 0;
-        if (_arena.Length > KeptCapacity)
+        if (_arena.Length > MaxRetainedCapacity)
         {
             _arena = new byte[InitialCapacity];
         }

@@ -36,18 +36,18 @@ internal sealed class PacketComposer(EngineContext context)
     public WireWriter BeginDatagram() => Begin(context.Options.MaxDatagramSize);
 
     /// <summary>Starts a frame for member states and facts. In addition to the base size, it has room for the largest single fact.</summary>
-    public WireWriter BeginFrame() => BeginFrameIn(null);
+    public WireWriter BeginFrame() => BeginFrameWithVersion(null);
 
     /// <summary>
     /// Starts a frame like <c>BeginFrame()</c>, but in the given protocol version. Use it to answer an unknown sender in the sender's version.
     /// </summary>
-    public WireWriter BeginFrameIn(byte? version) => Begin(MaxFrameSize(context.Options), version);
+    public WireWriter BeginFrameWithVersion(byte? version) => Begin(MaxFrameSize(context.Options), version);
 
     /// <summary>Starts a frame of at most the given size in bytes, for a large broadcast or a join message.</summary>
     public WireWriter BeginFrame(int size) => Begin(size);
 
     /// <summary>Fills the rest of a packet with rumours, and sends it to a member. Uses a datagram unless the member accepts only streams.</summary>
-    public void ToMember(ref WireWriter writer, Member member)
+    public void SendWithRumours(ref WireWriter writer, Member member)
     {
         if (member.IsPresent)
         {
@@ -68,7 +68,7 @@ internal sealed class PacketComposer(EngineContext context)
     /// <summary>Sends a reply the same way that the request arrived: as a datagram, or on the request's connection.</summary>
     public void Reply(ref WireWriter writer, in PacketSource source, Member? sender)
     {
-        writer.Overwrite(PacketHeader.VersionOffset, sender is not null ? context.VersionFor(sender) : context.Options.Versions.Contains(context.LastVersion) ? context.LastVersion : context.Version);
+        writer.Overwrite(PacketHeader.VersionOffset, sender is not null ? context.VersionFor(sender) : context.Options.Versions.Contains(context.LastReceivedVersion) ? context.LastReceivedVersion : context.Version);
 
         if (source.IsStream)
         {
@@ -85,13 +85,13 @@ internal sealed class PacketComposer(EngineContext context)
     }
 
     /// <summary>Sends a frame to a member in a protocol version that the member can read.</summary>
-    public void Stream(ref WireWriter writer, Member member)
+    public void SendFrame(ref WireWriter writer, Member member)
     {
         writer.Overwrite(PacketHeader.VersionOffset, context.VersionFor(member));
-        Stream(ref writer, member.Endpoint);
+        SendFrame(ref writer, member.Endpoint);
     }
 
-    public void Stream(ref WireWriter writer, in NodeEndpoint to) => Send(ref writer, TransmitPath.Stream, to);
+    public void SendFrame(ref WireWriter writer, in NodeEndpoint to) => Send(ref writer, TransmitPath.Stream, to);
 
     public void Send(ref WireWriter writer, TransmitPath path, in NodeEndpoint to) =>
         context.Outbox.Commit(path, to, 0, writer.Position);

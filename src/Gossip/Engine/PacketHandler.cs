@@ -19,7 +19,7 @@ internal sealed class PacketHandler(
     BroadcastRepair repair,
     ClientContact contact)
 {
-    private int _comparisons;
+    private int _seenSyncKinds;
 
     /// <summary>The number of dropped packets, for example malformed packets and packets from another cluster or in an unsupported protocol version.</summary>
     public long Refused { get; private set; }
@@ -44,7 +44,7 @@ internal sealed class PacketHandler(
             return;
         }
 
-        context.LastVersion = header.Version;
+        context.LastReceivedVersion = header.Version;
         context.Table.TryFind(header.Sender.Id, out var sender);
         if (sender is not null && sender.Instance.Generation != header.Sender.Generation)
         {
@@ -62,11 +62,11 @@ internal sealed class PacketHandler(
             antiEntropy.OnGap(source.Endpoint, header.Version);
         }
 
-        _comparisons = 0;
+        _seenSyncKinds = 0;
         var reader = new WireReader(body);
         while (reader.Next())
         {
-            if (reader.Type == WireType.Bytes && !IsRepeatedComparison((MessageKind)reader.Field))
+            if (reader.Type == WireType.Bytes && !IsRepeatedSyncMessage((MessageKind)reader.Field))
             {
                 Dispatch((MessageKind)reader.Field, reader.Bytes, header, source, sender);
             }
@@ -99,7 +99,7 @@ internal sealed class PacketHandler(
     /// Whether the current packet has already contained a view exchange or broadcast repair message of this kind. Each such message can cost a scan of the
     /// member table and a large answer. An attacker could exploit that by putting many of them in one packet.
     /// </summary>
-    private bool IsRepeatedComparison(MessageKind kind)
+    private bool IsRepeatedSyncMessage(MessageKind kind)
     {
         if (kind is not (MessageKind.SyncDigest or MessageKind.SyncVersions or MessageKind.SyncWant
             or MessageKind.BroadcastDigest or MessageKind.BroadcastWant))
@@ -108,8 +108,8 @@ internal sealed class PacketHandler(
         }
 
         var bit = 1 << (int)kind;
-        var repeated = (_comparisons & bit) != 0;
-        _comparisons |= bit;
+        var repeated = (_seenSyncKinds & bit) != 0;
+        _seenSyncKinds |= bit;
         return repeated;
     }
 
@@ -145,7 +145,7 @@ internal sealed class PacketHandler(
             case MessageKind.Nack when ProbeMessage.TryRead(body, out var nack):
                 detector.OnNack(nack, header.Sender.Id);
                 break;
-            case MessageKind.Member when context.Table.IsOwnStatement(body):
+            case MessageKind.Member when context.Table.MatchesCachedStatement(body):
                 break; // already known; this is the most frequent case, because each statement about a member reaches a node many times
             case MessageKind.Member when MemberStatement.TryRead(body, out var statement):
                 OnStatement(statement, header.Sender.Id, source);
@@ -188,16 +188,16 @@ internal sealed class PacketHandler(
         }
     }
 
-    private void OnStatement(in MemberStatement statement, NodeId speaker, in PacketSource source)
+    private void OnStatement(in MemberStatement statement, NodeId senderId, in PacketSource source)
     {
         if (rules.IsKnown(statement, out var known))
         {
-            facts.OnVersionHeard(known, statement.FactsVersion);
+            facts.OnVersionReported(known, statement.FactsVersion);
             known.Encode(context.Now.Ticks); // caches the encoded statement, so that the next copy is recognised without parsing
             return;
         }
 
-        rules.Apply(statement, speaker);
+        rules.Apply(statement, senderId);
         if (rules.IsDisproved(statement, out var accused))
         {
             var writer = context.Packets.BeginDatagram();
@@ -207,7 +207,7 @@ internal sealed class PacketHandler(
 
         if (statement.FactsVersion != 0 && context.Table.TryFind(statement.Subject.Id, out var member) && member.Instance == statement.Subject)
         {
-            facts.OnVersionHeard(member, statement.FactsVersion);
+            facts.OnVersionReported(member, statement.FactsVersion);
         }
     }
 
@@ -230,7 +230,7 @@ internal sealed class PacketHandler(
             self.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
         }
 
-        var answered = writer.Position;
+        var answerEnd = writer.Position;
         if (sender is { IsGone: true })
         {
             sender.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
@@ -242,7 +242,7 @@ internal sealed class PacketHandler(
 
         if (writer.Overflowed)
         {
-            writer.Rollback(answered); // two statements with long web addresses may not fit, so the second is left for a later reply
+            writer.Rollback(answerEnd); // two statements with long web addresses may not fit, so the second is left for a later reply
         }
 
         context.Packets.Reply(ref writer, source, sender);
@@ -252,7 +252,7 @@ internal sealed class PacketHandler(
     {
         if (join.OnReply(body, header) && context.BecomeAlive())
         {
-            context.BeginNewcomer();
+            context.BeginNewcomerPeriod();
         }
     }
 }

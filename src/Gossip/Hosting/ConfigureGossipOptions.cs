@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 namespace Gossip.Hosting;
 
 /// <summary>Reads the options from the <c>Gossip</c> configuration section.</summary>
-internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func<ILoggerFactory?> log) : IConfigureOptions<GossipOptions>
+internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func<ILoggerFactory?> getLoggerFactory) : IConfigureOptions<GossipOptions>
 {
     private bool _isLogged;
 
@@ -15,8 +15,8 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
         if (configuration?.GetSection(GossipOptions.SectionName) is { } section)
         {
             // A host creates the options twice, once to validate them and once for the node. Warnings are logged only once.
-            GossipConfiguration.Bind(options, section, Interlocked.Exchange(ref _isLogged, true) ? static () => null : log, GossipConfiguration.FindUnknownOfListener);
-            options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), isHosts: true)); // picks up seeds that a configuration reload adds
+            GossipConfiguration.Bind(options, section, Interlocked.Exchange(ref _isLogged, true) ? static () => null : getLoggerFactory, GossipConfiguration.WarnOfUnknownListenerKeys);
+            options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), isAddedByHost: true)); // picks up seeds that a configuration reload adds
         }
     }
 }

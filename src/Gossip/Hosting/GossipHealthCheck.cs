@@ -16,7 +16,7 @@ namespace Gossip.Hosting;
 internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
 {
     /// <summary>The local health score (0 to 8) at or above which unanswered probes are probably this node's own fault.</summary>
-    private const int DoubtfulScore = 4;
+    private const int DegradedHealthScore = 4;
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -25,7 +25,7 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             return context.Failed($"The gossip node is {node.State}.");
         }
 
-        if (runtime.Fault is { } fault)
+        if (runtime.FatalError is { } fault)
         {
             return context.Failed($"The gossip node cannot recover by itself. Restart the process. {fault.Message}", fault);
         }
@@ -48,14 +48,14 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             data["tableAcceptors"] = table.Acceptors.Length;
             data["tableAcceptorsServing"] = table.Acceptors.Count(acceptor => acceptor.State == TableAcceptorState.Serving);
             data["tableSeat"] = table.IsVoter;
-            if (await JudgeAsync("The table", table).ConfigureAwait(false) is { } problem)
+            if (await CheckQuorumAsync("The table", table).ConfigureAwait(false) is { } tableResult)
             {
-                return problem;
+                return tableResult;
             }
 
-            if (table.Coordination is { } locks && await JudgeAsync("The lock store", locks).ConfigureAwait(false) is { } other)
+            if (table.Coordination is { } locks && await CheckQuorumAsync("The lock store", locks).ConfigureAwait(false) is { } lockStoreResult)
             {
-                return other;
+                return lockStoreResult;
             }
         }
 
@@ -65,15 +65,15 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             return HealthCheckResult.Degraded("The node has seeds, but is the only member. See the log for the result of contacting each seed.", data: data);
         }
 
-        return score >= DoubtfulScore
+        return score >= DegradedHealthScore
             ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
             : HealthCheckResult.Healthy(summary, data);
 
-        async ValueTask<HealthCheckResult?> JudgeAsync(string register, TableStatus status) =>
-            !status.HasQuorum && status.WaitsForNodes && !await runtime.Seeds.HasUnknownNodesAsync(ifNameless: status.IsFounded, cancellationToken).ConfigureAwait(false)
-                ? HealthCheckResult.Degraded($"{register} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data)
-            : !status.HasQuorum ? context.Failed($"{register} has no quorum. {status.Diagnosis}", data: data)
-            : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded($"{register} is missing a voter. {status.Diagnosis}", data: data)
+        async ValueTask<HealthCheckResult?> CheckQuorumAsync(string subject, TableStatus status) =>
+            !status.HasQuorum && status.IsWaitingForNodes && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false)
+                ? HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data)
+            : !status.HasQuorum ? context.Failed($"{subject} has no quorum. {status.Diagnosis}", data: data)
+            : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded($"{subject} is missing a voter. {status.Diagnosis}", data: data)
             : null;
     }
 }

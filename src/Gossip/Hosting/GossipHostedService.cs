@@ -14,18 +14,18 @@ internal sealed class ExternalLifecycle(Func<IServiceProvider, CancellationToken
 internal sealed class GossipHostedService : IHostedLifecycleService
 {
     private readonly IServiceProvider _services;
-    private readonly ExternalLifecycle? _other;
+    private readonly ExternalLifecycle? _externalLifecycle;
     private readonly GossipNode? _node;
 
     public GossipHostedService(IServiceProvider services)
     {
         _services = services;
-        _other = services.GetService<ExternalLifecycle>();
-        _node = IsMine ? services.GetRequiredService<GossipNode>() : null;
+        _externalLifecycle = services.GetService<ExternalLifecycle>();
+        _node = OwnsNode ? services.GetRequiredService<GossipNode>() : null;
     }
 
     /// <summary>Whether the node starts and stops with the host.</summary>
-    public bool IsMine => _other is null;
+    public bool OwnsNode => _externalLifecycle is null;
 
     /// <summary>
     /// Whether the node stops before all other hosted services. Set for a node without its own port, which is reachable only while the web server listens. Such
@@ -41,7 +41,7 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppingAsync(CancellationToken cancellationToken) =>
-        !StopsFirst ? Task.CompletedTask : _other?.StopAsync(_services, cancellationToken) ?? _node!.StopAsync(cancellationToken);
+        !StopsFirst ? Task.CompletedTask : _externalLifecycle?.StopAsync(_services, cancellationToken) ?? _node!.StopAsync(cancellationToken);
 
     public Task StopAsync(CancellationToken cancellationToken) => _node?.StopAsync(cancellationToken) ?? Task.CompletedTask;
 

@@ -39,7 +39,7 @@ public static class GossipLeaderServiceCollectionExtensions
         where TService : class, IHostedService
     {
         ArgumentNullException.ThrowIfNull(services);
-        CoordinationLimitException.Checked(name, "the name of an election");
+        CoordinationLimitException.ValidateName(name, "the name of an election");
         services.PostConfigure<GossipOptions>(static options => options.Table ??= new TableOptions());
         services.TryAddScoped<TService>();
         services.TryAddScoped<LeaderScope>();

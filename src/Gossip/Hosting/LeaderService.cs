@@ -9,7 +9,7 @@ internal sealed class LeaderService<TService>(GossipLocks locks, IServiceScopeFa
     where TService : class, IHostedService
 {
     /// <summary>How long this node stays out of the election after the service fails, so that another node can take over.</summary>
-    private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailureRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = loggers.CreateLogger("Gossip");
 
@@ -40,13 +40,13 @@ internal sealed class LeaderService<TService>(GossipLocks locks, IServiceScopeFa
             }
             catch (Exception error)
             {
-                LeaderLog.Failed(_logger, typeof(TService).Name, name, FailurePause, error);
-                await Task.Delay(FailurePause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                LeaderLog.Failed(_logger, typeof(TService).Name, name, FailureRetryDelay, error);
+                await Task.Delay(FailureRetryDelay, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    private async Task RunAsync(GossipLock leadership, CancellationToken end)
+    private async Task RunAsync(GossipLock leadership, CancellationToken cancellationToken)
     {
         LeaderLog.Leads(_logger, name, typeof(TService).Name);
         var scope = scopes.CreateAsyncScope();
@@ -56,12 +56,12 @@ internal sealed class LeaderService<TService>(GossipLocks locks, IServiceScopeFa
             var service = scope.ServiceProvider.GetRequiredService<TService>();
             try
             {
-                await service.StartAsync(end).ConfigureAwait(false);
-                await ((service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask).WaitAsync(end).ConfigureAwait(false);
+                await service.StartAsync(cancellationToken).ConfigureAwait(false);
+                await ((service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask).WaitAsync(cancellationToken).ConfigureAwait(false);
 
                 // As in any host, a service counts as running until it is stopped, even if ExecuteAsync has returned. The node stays the leader, so that no
                 // other node runs the service again.
-                await Task.Delay(Timeout.InfiniteTimeSpan, time, end).ConfigureAwait(false);
+                await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellationToken).ConfigureAwait(false);
             }
             finally
             {

@@ -16,11 +16,11 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
     private const int HeaderSize = 3 * sizeof(long);
 
     /// <summary>The lifetime of an entry for which no expiration is set. The store is small, so entries that never expire would fill it.</summary>
-    private static readonly TimeSpan DefaultTime = TimeSpan.FromHours(1);
+    private static readonly TimeSpan DefaultLifetime = TimeSpan.FromHours(1);
 
-    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) => (await UseAsync(key, token).ConfigureAwait(false))?.ToArray();
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) => (await GetAndRefreshAsync(key, token).ConfigureAwait(false))?.ToArray();
 
-    public Task RefreshAsync(string key, CancellationToken token = default) => UseAsync(key, token);
+    public Task RefreshAsync(string key, CancellationToken token = default) => GetAndRefreshAsync(key, token);
 
     public Task RemoveAsync(string key, CancellationToken token = default) => store.DeleteAsync(Prefix + key, cancellationToken: token);
 
@@ -29,11 +29,11 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
         var now = time.GetUtcNow();
-        var end = options.AbsoluteExpirationRelativeToNow is { } after ? now + (after < GossipStore.MaxTimeToLive ? after : GossipStore.MaxTimeToLive)
-            : options.AbsoluteExpiration ?? (options.SlidingExpiration is null ? now + DefaultTime : default);
-        return end != default && end <= now
-            ? throw new ArgumentOutOfRangeException(nameof(options), end, "The absolute expiration must be in the future.")
-            : WriteAsync(key, value, options.SlidingExpiration ?? default, end.UtcTicks, ifVersion: null, token);
+        var absoluteExpiration = options.AbsoluteExpirationRelativeToNow is { } relativeExpiration ? now + (relativeExpiration < GossipStore.MaxTimeToLive ? relativeExpiration : GossipStore.MaxTimeToLive)
+            : options.AbsoluteExpiration ?? (options.SlidingExpiration is null ? now + DefaultLifetime : default);
+        return absoluteExpiration != default && absoluteExpiration <= now
+            ? throw new ArgumentOutOfRangeException(nameof(options), absoluteExpiration, "The absolute expiration must be in the future.")
+            : WriteAsync(key, value, options.SlidingExpiration ?? default, absoluteExpiration.UtcTicks, ifVersion: null, token);
     }
 
     public byte[]? Get(string key) => Task.Run(() => GetAsync(key)).GetAwaiter().GetResult();
@@ -45,7 +45,7 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Task.Run(() => SetAsync(key, value, options)).GetAwaiter().GetResult();
 
     /// <summary>Reads an entry and renews its sliding expiration, if it has one.</summary>
-    private async Task<ReadOnlyMemory<byte>?> UseAsync(string key, CancellationToken token)
+    private async Task<ReadOnlyMemory<byte>?> GetAndRefreshAsync(string key, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(key);
         if (await store.GetAsync(Prefix + key, token).ConfigureAwait(false) is not { Value.Size: >= HeaderSize } entry)
@@ -55,10 +55,10 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
 
         var (header, value) = (entry.Value.Encoded[..HeaderSize], entry.Value.Encoded[HeaderSize..]);
         var sliding = TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(header.Span));
-        var end = BinaryPrimitives.ReadInt64LittleEndian(header.Span[sizeof(long)..]);
+        var absoluteExpiration = BinaryPrimitives.ReadInt64LittleEndian(header.Span[sizeof(long)..]);
         var now = time.GetUtcNow().Ticks;
         var age = now - BinaryPrimitives.ReadInt64LittleEndian(header.Span[(2 * sizeof(long))..]);
-        if ((end > 0 && now >= end) || (sliding > TimeSpan.Zero && age >= sliding.Ticks))
+        if ((absoluteExpiration > 0 && now >= absoluteExpiration) || (sliding > TimeSpan.Zero && age >= sliding.Ticks))
         {
             return null; // the store may still hold an expired entry, because its clock stops while it has no majority
         }
@@ -66,20 +66,20 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         // The entry is renewed only after a tenth of its sliding expiration has passed, so that most reads cause no write.
         if (sliding > TimeSpan.Zero && Math.Abs(age) > sliding.Ticks / 10)
         {
-            await WriteAsync(key, value, sliding, end, entry.Version, token).ConfigureAwait(false);
+            await WriteAsync(key, value, sliding, absoluteExpiration, entry.Version, token).ConfigureAwait(false);
         }
 
         return value;
     }
 
-    private Task<StoreEntry?> WriteAsync(string key, ReadOnlyMemory<byte> value, TimeSpan sliding, long end, long? ifVersion, CancellationToken token)
+    private Task<StoreEntry?> WriteAsync(string key, ReadOnlyMemory<byte> value, TimeSpan sliding, long absoluteExpiration, long? ifVersion, CancellationToken token)
     {
         var now = time.GetUtcNow().Ticks;
-        var left = end == 0 ? sliding.Ticks : end - now;
-        var lifetime = Math.Clamp(sliding > TimeSpan.Zero ? Math.Min(sliding.Ticks, left) : left, 1, GossipStore.MaxTimeToLive.Ticks);
+        var remainingTicks = absoluteExpiration == 0 ? sliding.Ticks : absoluteExpiration - now;
+        var lifetime = Math.Clamp(sliding > TimeSpan.Zero ? Math.Min(sliding.Ticks, remainingTicks) : remainingTicks, 1, GossipStore.MaxTimeToLive.Ticks);
         var entry = new byte[HeaderSize + value.Length];
         BinaryPrimitives.WriteInt64LittleEndian(entry, sliding.Ticks);
-        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(sizeof(long)), end);
+        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(sizeof(long)), absoluteExpiration);
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(2 * sizeof(long)), now);
         value.CopyTo(entry.AsMemory(HeaderSize));
         return store.SetAsync(Prefix + key, entry, new SetOptions { IfVersion = ifVersion, TimeToLive = TimeSpan.FromTicks(lifetime) }, token);

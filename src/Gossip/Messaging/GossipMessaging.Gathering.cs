@@ -58,18 +58,18 @@ public sealed partial class GossipMessaging
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ThrowIfStopping();
-        using var rest = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var asked = target.Select(_host).Select(recipient => AskAsync(recipient.Instance, rest.Token)).ToArray();
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var requests = target.Select(_host).Select(recipient => AskAsync(recipient.Instance, linkedSource.Token)).ToArray();
         try
         {
-            await foreach (var answered in Task.WhenEach(asked).WithCancellation(cancellationToken).ConfigureAwait(false))
+            await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
             {
-                yield return await answered.ConfigureAwait(false);
+                yield return await completed.ConfigureAwait(false);
             }
         }
         finally
         {
-            await rest.CancelAsync().ConfigureAwait(false);
+            await linkedSource.CancelAsync().ConfigureAwait(false);
         }
 
         async Task<GatheredReply<TReply>> AskAsync(NodeInstance member, CancellationToken token)

@@ -87,14 +87,14 @@ public sealed partial class GossipMessaging
 
     /// <summary>
     /// Registers both forms of an inline handler. The thread that reads from the network calls <paramref name="inline"/>. Messages that must be queued
-    /// instead, for example for middleware, go to <paramref name="usual"/>.
+    /// instead, for example for middleware, go to <paramref name="queued"/>.
     /// </summary>
-    private IDisposable AddInline(int type, Action<MessageContext> usual, InlineHandler inline) => _handlers.Add(
+    private IDisposable AddInline(int type, Action<MessageContext> queued, InlineHandler inline) => _handlers.Add(
         type,
         MessageVerb.Message,
         (context, _) =>
         {
-            usual(context);
+            queued(context);
             return default;
         },
         new HandlerOptions { Ordering = MessageOrdering.BySender },

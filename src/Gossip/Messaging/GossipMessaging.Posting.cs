@@ -3,7 +3,7 @@ namespace Gossip;
 /// <content>Fire-and-forget messages.</content>
 public sealed partial class GossipMessaging
 {
-    private static readonly SendOptions Posting = new() { WhenFull = QueueFullMode.Fail };
+    private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
 
     /// <summary>Sends an object of a registered type to one node, and returns at once.</summary>
     /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
@@ -26,10 +26,10 @@ public sealed partial class GossipMessaging
     /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
     public bool TryPost<T>(NodeId to, T message)
     {
-        var (type, payload) = _types.Borrow(message, out var buffer);
+        var (type, payload) = _types.EncodePooled(message, out var buffer);
         try
         {
-            return TryPostAtOnce(to, type, payload) ?? PostBySending(to, type, payload.Copy());
+            return TryPostDirect(to, type, payload) ?? PostViaSend(to, type, payload.Copy());
         }
         finally
         {
@@ -48,21 +48,21 @@ public sealed partial class GossipMessaging
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
     public bool TryPost(NodeId to, int type, MessagePayload payload) =>
-        TryPostAtOnce(to, MessageTypeNumber.Checked(type), payload) ?? PostBySending(to, type, payload);
+        TryPostDirect(to, MessageTypeNumber.Checked(type), payload) ?? PostViaSend(to, type, payload);
 
     /// <summary>
     /// Queues a message without waiting. Returns false when the queue is full. Returns null when the message must go through <c>SendAsync</c>, because of
     /// middleware, metrics, tracing, its size or its target.
     /// </summary>
-    private bool? TryPostAtOnce(NodeId to, int type, in MessagePayload payload)
+    private bool? TryPostDirect(NodeId to, int type, in MessagePayload payload)
     {
         ThrowIfStopping();
-        return _sender.TryPost(to, type, payload, Posting, isWatched: !_outbound.IsEmpty || _host.Instruments is { IsWatched: true });
+        return _sender.TryPost(to, type, payload, PostOptions, hasMiddlewareOrMetrics: !_outbound.IsEmpty || _host.Instruments is { IsEnabled: true });
     }
 
-    private bool PostBySending(NodeId to, int type, MessagePayload payload)
+    private bool PostViaSend(NodeId to, int type, MessagePayload payload)
     {
-        var sending = SendCoreAsync(Target.Node(to), type, payload, Posting, CancellationToken.None).AsTask();
+        var sending = SendCoreAsync(Target.Node(to), type, payload, PostOptions, CancellationToken.None).AsTask();
         if (sending.IsCompleted)
         {
             return sending.GetAwaiter().GetResult().Succeeded;

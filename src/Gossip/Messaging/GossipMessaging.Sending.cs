@@ -31,7 +31,7 @@ public sealed partial class GossipMessaging
         ArgumentNullException.ThrowIfNull(target);
         ThrowIfStopping();
         options ??= SendOptions.Default;
-        return _host.Instruments is { IsWatched: true } instruments
+        return _host.Instruments is { IsEnabled: true } instruments
             ? SendMeasuredAsync(instruments, target, type, payload, options, cancellationToken)
             : SendUnmeasuredAsync(target, type, payload, options, cancellationToken);
     }
@@ -48,9 +48,9 @@ public sealed partial class GossipMessaging
     private ValueTask<SendResult> SendUnmeasuredAsync(Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
         _outbound.IsEmpty
             ? _sender.SendAsync(target, type, payload, options, cancellationToken)
-            : SendThroughAsync(target, type, payload, options, cancellationToken);
+            : SendThroughMiddlewareAsync(target, type, payload, options, cancellationToken);
 
-    private async ValueTask<SendResult> SendThroughAsync(Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private async ValueTask<SendResult> SendThroughMiddlewareAsync(Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var message = new OutboundMessage
         {
@@ -74,7 +74,7 @@ public sealed partial class GossipMessaging
     }
 
     private Task<MessagePayload> RequestCoreAsync(NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
-        _host.Instruments is { IsWatched: true } instruments
+        _host.Instruments is { IsEnabled: true } instruments
             ? RequestMeasuredAsync(instruments, to, type, payload, options, cancellationToken)
             : RequestUnmeasuredAsync(to, type, payload, options, cancellationToken);
 
@@ -89,7 +89,7 @@ public sealed partial class GossipMessaging
         options ??= RequestOptions.Default;
         if (_outbound.IsEmpty)
         {
-            return await RequestOnceAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
+            return await RequestWithoutMiddlewareAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
         }
 
         var message = new OutboundMessage
@@ -104,8 +104,8 @@ public sealed partial class GossipMessaging
         };
         return (await _outbound.RunAsync(message, RequestAsync, cancellationToken).ConfigureAwait(false)).Reply;
 
-        async ValueTask<OutboundResult> RequestAsync(OutboundMessage message, CancellationToken token) => new(await RequestOnceAsync(
-            message.Target.OnlyNode is { IsNone: false } node
+        async ValueTask<OutboundResult> RequestAsync(OutboundMessage message, CancellationToken token) => new(await RequestWithoutMiddlewareAsync(
+            message.Target.SingleNodeId is { IsNone: false } node
                 ? node
                 : throw new InvalidOperationException(
                     "An outbound middleware changed the target of a request to something other than a single node. Use Target.Node(id)."),
@@ -115,18 +115,18 @@ public sealed partial class GossipMessaging
             token).ConfigureAwait(false));
     }
 
-    internal async Task<MessagePayload> RequestOnceAsync(
+    internal async Task<MessagePayload> RequestWithoutMiddlewareAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
         var (target, answer) = options.IsIdempotent
-            ? await _sender.RequestAgainAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false)
+            ? await _sender.RequestWithRetryAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false)
             : await _sender.RequestAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
         return answer.Outcome switch
         {
             SendOutcome.Handled => answer.Reply,
             SendOutcome.NoHandler => throw new NoHandlerException(target, type),
             SendOutcome.Failed => throw new RemoteHandlerException(target, answer.ErrorType ?? nameof(Exception), answer.Error ?? ""),
-            SendOutcome.Refused when Refusal.IsOfEncoding(answer.Error) => throw new UnknownEncodingException(target, answer.Error!),
+            SendOutcome.Refused when Refusal.IsUnknownEncoding(answer.Error) => throw new UnknownEncodingException(target, answer.Error!),
             SendOutcome.Refused => throw new RequestRefusedException(target, answer.Error),
             SendOutcome.TimedOut => throw new RequestTimeoutException(target, options.Timeout),
             _ => throw new MemberUnreachableException(target, answer.Error),

@@ -15,10 +15,10 @@ public sealed partial class GossipMessaging
     public const int MaxMessageSize = MessageLimits.MaxPayloadSize;
 
     /// <summary>The concurrency limit for the library's own requests. Their handlers wait only briefly, if at all.</summary>
-    private const int EngineConcurrency = 4;
+    private const int LibraryRequestConcurrency = 4;
 
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
-    private static readonly TimeSpan LastAnswers = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
 
     private readonly IMessagingHost _host;
     private readonly MessageTypeRegistry _types;
@@ -28,20 +28,20 @@ public sealed partial class GossipMessaging
     private readonly PendingDeliveries _pending;
     private readonly HandlerInvocation _invocation;
     private readonly HandlerDispatcher _dispatcher;
-    private readonly HandlerDispatcher _engineDispatcher;
+    private readonly HandlerDispatcher _libraryDispatcher;
     private readonly MessageIntake _intake;
     private readonly MessageReceiver _receiver;
     private readonly MessageSender _sender;
     private readonly CompressionAnnouncer _announcer;
     private readonly PartStore _parts;
     private readonly Relay _relay;
-    private readonly AnswersUnderWay _answering = new();
+    private readonly BackgroundWorkTracker _backgroundWork = new();
     private volatile bool _stopping;
     private volatile bool _stopped;
 
     internal GossipMessaging(IMessagingHost host, MessageTypeRegistry types, MessagingOptions options)
     {
-        options.Checked();
+        options.Validate();
         _host = host;
         _types = types;
         var windows = new DeliveryWindows();
@@ -49,22 +49,22 @@ public sealed partial class GossipMessaging
         var compression = new PayloadCompression(options);
         var formats = new PayloadFormats(types, compression);
         _announcer = new CompressionAnnouncer(host, compression);
-        _lanes = new LaneTable(host, Counters, _answering, options);
+        _lanes = new LaneTable(host, Counters, _backgroundWork, options);
         _pending = new PendingDeliveries(host, transmitter, formats, Counters, options.MaxPending, options.SendQueue);
-        var largest = options.LargestMessage;
+        var maxMessageSize = options.MessageSizeLimit;
         var parts = new PartSender((to, type, payload, requestOptions, token) => _sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
-        _parts = new PartStore(largest, options.HandlerBytes, host.TimeProvider);
+        _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         _handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)), options: null);
-        _invocation = new HandlerInvocation(host, _handlers, _pipeline, compression, parts, largest, Counters);
+        _invocation = new HandlerInvocation(host, _handlers, _pipeline, compression, parts, maxMessageSize, Counters);
         _dispatcher = new HandlerDispatcher(options, host.TimeProvider, _invocation.RunAsync);
-        _engineDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = EngineConcurrency }, host.TimeProvider, _invocation.RunAsync);
-        _intake = _lanes.Intake = new MessageIntake(host, types, _handlers, _dispatcher, _engineDispatcher, _invocation, _parts, formats, Counters);
-        var legacy = new LegacyReceiver(host, windows, _dispatcher, _invocation, _intake, _pending, _parts, _answering, Counters);
-        _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _answering, Counters), legacy, windows, _intake, Counters);
+        _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, host.TimeProvider, _invocation.RunAsync);
+        _intake = _lanes.Intake = new MessageIntake(host, types, _handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
+        var legacy = new LegacyReceiver(host, windows, _dispatcher, _invocation, _intake, _pending, _parts, _backgroundWork, Counters);
+        _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), legacy, windows, _intake, Counters);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
-        var rooms = new RoomWaits(host.TimeProvider, options.SendQueue, _invocation.Stopped);
-        var bestEffort = new BestEffortSender(host, _lanes, _pending, transmitter, compression, Counters, rooms);
-        _sender = new MessageSender(host, _lanes, new LegacySender(_pending, transmitter), compression, bestEffort, parts, largest);
+        var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, _invocation.Stopped);
+        var bestEffort = new BestEffortSender(host, _lanes, _pending, transmitter, compression, Counters, spaceWaiter);
+        _sender = new MessageSender(host, _lanes, new LegacySender(_pending, transmitter), compression, bestEffort, parts, maxMessageSize);
         Topics = new GossipTopics(this, new TopicParts(host, types, options, _pipeline, _outbound, _sender, ThrowIfStopping, _invocation.Stopped));
     }
 
@@ -93,7 +93,7 @@ public sealed partial class GossipMessaging
     internal int RunningHandlers => _dispatcher.Running;
 
     /// <summary>Whether a thread is handling or sending a message. A simulation's virtual clock does not advance while this is true.</summary>
-    internal bool IsBusy => _dispatcher.IsBusy || _engineDispatcher.IsBusy || !_answering.WhenIdle().IsCompleted;
+    internal bool IsBusy => _dispatcher.IsBusy || _libraryDispatcher.IsBusy || !_backgroundWork.WhenIdle().IsCompleted;
 
     /// <summary>The number of received messages that are waiting for their handler.</summary>
     internal int WaitingMessages => _dispatcher.Waiting;
@@ -209,7 +209,7 @@ public sealed partial class GossipMessaging
         RequestCoreAsync(to, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
 
     /// <summary>Finds a member by its id and generation. Returns null for a client and for any other generation.</summary>
-    internal ClusterMember? Find(NodeInstance instance) => _host.View.Find(instance.Id) is { } member && member.Instance == instance ? member : null;
+    internal ClusterMember? FindMember(NodeInstance instance) => _host.View.Find(instance.Id) is { } member && member.Instance == instance ? member : null;
 
     /// <summary>Handles a received, decrypted packet of kind <see cref="PacketKind.Data"/>. Accepts any bytes and never blocks.</summary>
     internal void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
@@ -219,7 +219,7 @@ public sealed partial class GossipMessaging
             return;
         }
 
-        if (packet.Length >= PacketHeader.Size && RelayFrame.IsIn(packet))
+        if (packet.Length >= PacketHeader.Size && RelayFrame.IsRelayPacket(packet))
         {
             _relay.OnPacket(header, packet, connection);
         }
@@ -249,11 +249,11 @@ public sealed partial class GossipMessaging
             return;
         }
 
-        if (RelayFrame.IsIn(packet))
+        if (RelayFrame.IsRelayPacket(packet))
         {
             _relay.OnUndeliverable(packet);
         }
-        else if (!_relay.TryAsk(packet))
+        else if (!_relay.TryRelay(packet))
         {
             ReportLost(packet);
         }
@@ -282,8 +282,8 @@ public sealed partial class GossipMessaging
             }
             else
             {
-                var lane = envelope.Mode == MessageMode.Request ? DeliveryLane.Request : DeliveryLane.Reliable;
-                _pending.OnFailure(envelope.Address.Target, lane, envelope.Address.Sequence);
+                var space = envelope.Mode == MessageMode.Request ? SequenceSpace.Request : SequenceSpace.Reliable;
+                _pending.OnFailure(envelope.Address.Target, space, envelope.Address.Sequence);
             }
         }
     }
@@ -298,22 +298,22 @@ public sealed partial class GossipMessaging
     }
 
     /// <summary>Adds a handler for any message type number, including the numbers reserved for the library.</summary>
-    internal IDisposable Add(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null) => _handlers.Add(type, verb, handler, options);
+    internal IDisposable AddHandler(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null) => _handlers.Add(type, verb, handler, options);
 
     /// <summary>
     /// Sends one of the library's own requests, and retries until the member answers or the timeout expires. The request bypasses the middleware, which is
     /// only for application messages.
     /// </summary>
-    internal Task<(NodeInstance Target, Answer Answer)> AskAsync(NodeId to, int type, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
+    internal Task<(NodeInstance Target, Answer Answer)> SendLibraryRequestAsync(NodeId to, int type, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
         ThrowIfStopping();
-        return _sender.RequestAgainAsync(to, type, payload, new RequestOptions { Timeout = timeout }, cancellationToken);
+        return _sender.RequestWithRetryAsync(to, type, payload, new RequestOptions { Timeout = timeout }, cancellationToken);
     }
 
     /// <summary>
     /// Excludes the calling handler from those that a shutdown waits for. A handler that stops the node would otherwise wait for itself.
     /// </summary>
-    internal void ExcludeCaller()
+    internal void ExcludeCurrentHandlerFromDrain()
     {
         if (HandlerSlot.Current is { } slot)
         {
@@ -329,13 +329,13 @@ public sealed partial class GossipMessaging
     internal async Task DrainAsync(CancellationToken deadline)
     {
         _stopping = true;
-        await Topics.EndAsync(deadline).ConfigureAwait(false);
+        await Topics.WithdrawClientSubscriptionsAsync(deadline).ConfigureAwait(false);
         _intake.BeginStop();
         try
         {
-            await _lanes.WhenRead().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
+            await _lanes.WhenReadersFinished().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
             await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _pending.WhenIdle(), Topics.WhenIdle()).WaitAsync(deadline).ConfigureAwait(false);
-            await _answering.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
+            await _backgroundWork.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -343,14 +343,14 @@ public sealed partial class GossipMessaging
         }
 
         Topics.Close();
-        foreach (var message in _engineDispatcher.Close().Concat(_dispatcher.Close()))
+        foreach (var message in _libraryDispatcher.Close().Concat(_dispatcher.Close()))
         {
             _invocation.Finish(message, Answer.Refused(Refusal.Stopping));
-            message.Answers?.Send(later: false);
+            message.Answers?.Send(mayDefer: false);
         }
 
         _lanes.SendRemaining();
-        await _answering.WhenIdle().WaitAsync(LastAnswers, _host.TimeProvider, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // other threads may still be sending answers
+        await _backgroundWork.WhenIdle().WaitAsync(FinalAnswersTimeout, _host.TimeProvider, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // other threads may still be sending answers
         _stopped = true;
         _invocation.Stop();
         _lanes.Close();

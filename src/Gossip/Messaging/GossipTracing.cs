@@ -23,10 +23,10 @@ internal static class GossipTracing
     public static bool HasListeners => Source.HasListeners();
 
     /// <summary>Starts the span of a send or request. Returns null without a listener.</summary>
-    public static Activity? StartSend(string name, int type, ActivityKind kind) => Describe(Source.StartActivity(name, kind), type);
+    public static Activity? StartSend(string name, int type, ActivityKind kind) => AddTags(Source.StartActivity(name, kind), type);
 
     /// <summary>Marks a span as failed when the outcome of its message is a failure.</summary>
-    public static void End(Activity? activity, SendOutcome outcome, string? error)
+    public static void SetOutcome(Activity? activity, SendOutcome outcome, string? error)
     {
         if (outcome is not (SendOutcome.Sent or SendOutcome.Handled))
         {
@@ -47,9 +47,9 @@ internal static class GossipTracing
 
         var carrier = headers is null ? new(StringComparer.Ordinal) : new Dictionary<string, string>(headers, StringComparer.Ordinal);
         DistributedContextPropagator.Current.Inject(activity, carrier, static (carrier, key, value) => ((Dictionary<string, string>)carrier!)[key] = value);
-        if (MessageLimits.HeaderBytes(carrier) - MessageLimits.MaxHeaderBytes is > 0 and var excess && carrier.Remove(Baggage, out var baggage) && Shorten(baggage, baggage.Length - excess) is { } rest)
+        if (MessageLimits.HeaderBytes(carrier) - MessageLimits.MaxHeaderBytes is > 0 and var excess && carrier.Remove(Baggage, out var baggage) && TruncateBaggage(baggage, baggage.Length - excess) is { } truncated)
         {
-            carrier[Baggage] = rest;
+            carrier[Baggage] = truncated;
         }
 
         return carrier.Count <= MessageLimits.MaxHeaders && MessageLimits.HeaderBytes(carrier) <= MessageLimits.MaxHeaderBytes ? carrier : headers;
@@ -80,13 +80,13 @@ internal static class GossipTracing
         }
 
         var propagator = DistributedContextPropagator.Current;
-        propagator.ExtractTraceIdAndState(context.Headers, Read, out var parent, out var state);
+        propagator.ExtractTraceIdAndState(context.Headers, GetHeader, out var parent, out var state);
         _ = ActivityContext.TryParse(parent, state, isRemote: true, out var parentContext);
         var kind = context.Verb == MessageVerb.Request ? ActivityKind.Server : ActivityKind.Consumer;
-        var activity = Describe(Source.StartActivity("gossip.handle", kind, parentContext), context.Type)?.SetTag("gossip.sender", context.Sender.ToString());
+        var activity = AddTags(Source.StartActivity("gossip.handle", kind, parentContext), context.Type)?.SetTag("gossip.sender", context.Sender.ToString());
         if (activity is not null)
         {
-            foreach (var (key, value) in propagator.ExtractBaggage(context.Headers, Read) ?? [])
+            foreach (var (key, value) in propagator.ExtractBaggage(context.Headers, GetHeader) ?? [])
             {
                 activity.AddBaggage(key, value); // keeps the order: ExtractBaggage and Activity.Baggage both list the last item first
             }
@@ -99,16 +99,16 @@ internal static class GossipTracing
     /// Truncates a baggage list to at most <paramref name="length"/> characters, keeping only whole items (W3C Baggage, section 3.3.2). Returns null if no
     /// item fits.
     /// </summary>
-    private static string? Shorten(string baggage, int length) =>
+    private static string? TruncateBaggage(string baggage, int length) =>
         length > 0 && baggage.LastIndexOf(',', length) is > 0 and var end ? baggage[..end] : null;
 
-    private static void Read(object? carrier, string key, out string? value, out IEnumerable<string>? values)
+    private static void GetHeader(object? carrier, string key, out string? value, out IEnumerable<string>? values)
     {
         values = null;
         ((IReadOnlyDictionary<string, string>)carrier!).TryGetValue(key, out value);
     }
 
-    private static Activity? Describe(Activity? activity, int type) => activity?
+    private static Activity? AddTags(Activity? activity, int type) => activity?
         .SetTag("messaging.system", "gossip")
         .SetTag("messaging.operation.name", activity.OperationName[NamePrefix.Length..])
         .SetTag("gossip.message.type", type);

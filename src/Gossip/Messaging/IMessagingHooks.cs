@@ -10,7 +10,7 @@ internal interface IMessagingHooks
     bool Wants<TEvent>()
         where TEvent : NodeEvent;
 
-    void Publish(NodeEvent happened);
+    void Publish(NodeEvent nodeEvent);
 }
 
 /// <summary>The default implementation, which has no hooks and discards all events.</summary>
@@ -23,7 +23,7 @@ internal sealed class NoHooks : IMessagingHooks
     public bool Wants<TEvent>()
         where TEvent : NodeEvent => false;
 
-    public void Publish(NodeEvent happened)
+    public void Publish(NodeEvent nodeEvent)
     {
     }
 }

@@ -6,8 +6,8 @@ namespace Gossip.Messaging;
 /// Maps values to metric labels, with bounded cardinality: only the first 100 distinct values get their own label. Each label costs memory here and in the
 /// monitoring system, and other nodes can send any number of different topics.
 /// </summary>
-/// <param name="name">Gets the label of a value.</param>
-internal sealed class LabelSet<T>(Func<T, string> name)
+/// <param name="createLabel">Gets the label of a value.</param>
+internal sealed class LabelSet<T>(Func<T, string> createLabel)
     where T : notnull
 {
     public const int Max = 100;
@@ -18,8 +18,8 @@ internal sealed class LabelSet<T>(Func<T, string> name)
     private readonly ConcurrentDictionary<T, string> _labels = new();
     private int _count;
 
-    public string Of(T value) =>
+    public string GetLabel(T value) =>
         _labels.TryGetValue(value, out var label) ? label
         : Volatile.Read(ref _count) >= Max || Interlocked.Increment(ref _count) > Max ? Other
-        : _labels.GetOrAdd(value, name);
+        : _labels.GetOrAdd(value, createLabel);
 }

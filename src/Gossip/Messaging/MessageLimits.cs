@@ -21,7 +21,7 @@ internal static class MessageLimits
     public const int DefaultQueue = 1024;
     public const long DefaultHandlerBytes = 64L << 20;
     public const int DefaultMaxMessage = 32 << 20;
-    public const int MaxMaxMessage = 1 << 30;
+    public const int MaxMessageBytesLimit = 1 << 30;
     public const int DefaultPending = 65536;
     public const int DefaultRelayBytes = 8 << 20;
 
@@ -37,9 +37,9 @@ internal static class MessageLimits
     public static readonly TimeSpan MinBroadcastWindow = TimeSpan.FromSeconds(1);
     public static readonly TimeSpan MaxBroadcastWindow = TimeSpan.FromMinutes(10);
 
-    public static void Check(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, SizeLimit? largest = null)
+    public static void Check(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, SizeLimit? limit = null)
     {
-        CheckPayload(payload, largest);
+        CheckPayload(payload, limit);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, MaxTimeout);
         if (headers is null)
@@ -59,15 +59,15 @@ internal static class MessageLimits
     }
 
     /// <summary>
-    /// Throws if a payload exceeds <paramref name="largest"/>. If that parameter is null, as for a best-effort message, the payload must fit in one frame.
+    /// Throws if a payload exceeds <paramref name="limit"/>. If that parameter is null, as for a best-effort message, the payload must fit in one frame.
     /// </summary>
-    public static void CheckPayload(in MessagePayload payload, SizeLimit? largest = null)
+    public static void CheckPayload(in MessagePayload payload, SizeLimit? limit = null)
     {
-        if (payload.Size > (largest?.Bytes ?? MaxPayloadSize))
+        if (payload.Size > (limit?.Bytes ?? MaxPayloadSize))
         {
-            throw new MessageTooLargeException(largest is null
+            throw new MessageTooLargeException(limit is null
                 ? $"The payload has {payload.Size} bytes. At most {MaxPayloadSize} are allowed for best-effort messages and publications. Send it reliably to members or as a request, or use a stream."
-                : $"The payload has {payload.Size} bytes, but {largest}. Raise that option on all nodes, or use a stream.");
+                : $"The payload has {payload.Size} bytes, but {limit}. Raise that option on all nodes, or use a stream.");
         }
     }
 
@@ -91,7 +91,7 @@ internal static class MessageLimits
         System.Collections.ObjectModel.ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Shortens text to at most <paramref name="maxBytes"/> bytes of UTF-8, without splitting a character.</summary>
-    public static string Cut(string text, int maxBytes)
+    public static string Truncate(string text, int maxBytes)
     {
         if (text.Length <= maxBytes / 3) // a UTF-16 unit takes at most three bytes
         {

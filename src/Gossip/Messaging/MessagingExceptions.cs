@@ -76,7 +76,7 @@ public class RequestRefusedException : RequestException
     internal RequestRefusedException(NodeInstance target, string? reason)
         : base(target, $"The request to {target} was refused: {reason}{reason switch
         {
-            Messaging.Refusal.Generation => " (the node has restarted). Send the request again.",
+            Messaging.Refusal.WrongGeneration => " (the node has restarted). Send the request again.",
             Messaging.Refusal.Stopping => ". Send the request to another node, or try again later.",
             _ => "",
         }}")

@@ -7,7 +7,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Measures application messages by type and topic. Names and tags follow OpenTelemetry's conventions for messaging. Without a listener, the only cost per
-/// message is a check of <see cref="IsWatched"/>.
+/// message is a check of <see cref="IsEnabled"/>.
 /// </summary>
 internal sealed class MessagingInstruments
 {
@@ -35,13 +35,13 @@ internal sealed class MessagingInstruments
     }
 
     /// <summary>Whether there is a listener.</summary>
-    public bool IsWatched => _operations.Enabled || _handlers.Enabled || _sizes.Enabled;
+    public bool IsEnabled => _operations.Enabled || _handlers.Enabled || _sizes.Enabled;
 
     /// <summary>Gets the label of a message type.</summary>
-    public string LabelOf(int type) => _types.Of(type);
+    public string LabelOf(int type) => _types.GetLabel(type);
 
     /// <summary>Gets the label of a topic or a pattern.</summary>
-    public string LabelOf(string topic) => _topics.Of(topic);
+    public string LabelOf(string topic) => _topics.GetLabel(topic);
 
     /// <summary>Measures a send, request or publication that the application started.</summary>
     /// <param name="sending">Starts the operation.</param>

@@ -108,9 +108,9 @@ public sealed class MessagingOptions
     internal int HandlerThreads => _handlerConcurrency ?? Math.Max(MessageLimits.MinHandlerThreads, 2 * Environment.ProcessorCount);
 
     /// <summary>The largest message that this node can handle.</summary>
-    internal SizeLimit LargestMessage => HandlerBytes < MaxMessageBytes ? new SizeLimit((int)HandlerBytes, nameof(HandlerBytes)) : new SizeLimit(MaxMessageBytes, nameof(MaxMessageBytes));
+    internal SizeLimit MessageSizeLimit => HandlerBytes < MaxMessageBytes ? new SizeLimit((int)HandlerBytes, nameof(HandlerBytes)) : new SizeLimit(MaxMessageBytes, nameof(MaxMessageBytes));
 
-    internal MessagingOptions Checked()
+    internal MessagingOptions Validate()
     {
         CheckCompression();
         ArgumentOutOfRangeException.ThrowIfLessThan(SendQueue, 1);
@@ -118,10 +118,10 @@ public sealed class MessagingOptions
         ArgumentOutOfRangeException.ThrowIfNegative(HandlerQueue);
         ArgumentOutOfRangeException.ThrowIfLessThan(HandlerBytes, GossipMessaging.MaxMessageSize);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxMessageBytes, GossipMessaging.MaxMessageSize);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxMessageBytes, MessageLimits.MaxMaxMessage);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxMessageBytes, MessageLimits.MaxMessageBytesLimit);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxPending, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(RelayBytes);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(RelayBytes, MessageLimits.MaxMaxMessage);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(RelayBytes, MessageLimits.MaxMessageBytesLimit);
         if (BroadcastWindow != TimeSpan.Zero)
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(BroadcastWindow, MessageLimits.MinBroadcastWindow);

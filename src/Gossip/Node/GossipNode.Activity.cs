@@ -4,7 +4,7 @@ namespace Gossip;
 public sealed partial class GossipNode
 {
     /// <summary>The reserved message type number for an activity request.</summary>
-    private const int ActivityType = 33;
+    private const int ActivityMessageType = 33;
 
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(2);
 
@@ -15,14 +15,14 @@ public sealed partial class GossipNode
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public async Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken = default)
     {
-        if (Active(nameof(GetActivityAsync)).Identity.Instance.Id == id)
+        if (GetRunningRuntime(nameof(GetActivityAsync)).Identity.Instance.Id == id)
         {
-            return NodeActivity.Of(this);
+            return NodeActivity.Capture(this);
         }
 
-        var (_, answer) = await Messages.AskAsync(id, ActivityType, MessagePayload.Empty, ActivityTimeout, cancellationToken).ConfigureAwait(false);
+        var (_, answer) = await Messages.SendLibraryRequestAsync(id, ActivityMessageType, MessagePayload.Empty, ActivityTimeout, cancellationToken).ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled ? NodeActivity.Read(answer.Reply.Encoded.Span) : null;
     }
 
-    private void AnswerActivity() => Messages.Add(ActivityType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(NodeActivity.Of(this).Encode())));
+    private void AddActivityHandler() => Messages.AddHandler(ActivityMessageType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(NodeActivity.Capture(this).Encode())));
 }

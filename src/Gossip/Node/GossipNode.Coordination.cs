@@ -19,19 +19,19 @@ public sealed partial class GossipNode : ICoordinationNode
     Task<ClusterView> ICoordinationNode.WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
         WaitForViewAsync(view => view.Version > 0 && condition(view), cancellationToken); // skips the initial view, which exists before the table is open
 
-    void ICoordinationNode.Report(NodeEvent happened) => Hooks.Publish(happened);
+    void ICoordinationNode.Report(NodeEvent nodeEvent) => Hooks.Publish(nodeEvent);
 
     /// <summary>The cluster's locks and key-value store. The first use by any node creates the lock store that holds them.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
-    internal ICoordination Coordination => Runtime.Coordination ?? throw NoTable();
+    internal ICoordination Coordination => Runtime.Coordination ?? throw CreateNoTableException();
 
     /// <summary>
     /// Gets the operator functions that make <see cref="Locks"/> and <see cref="Store"/> usable again after a majority of their voters is lost.
     /// </summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table, or does not take part in the lock store.</exception>
-    public TableRecovery CoordinationRecovery => new(Runtime.Coordination is not { } coordination ? throw NoTable() : coordination.Host?.Agreement
+    public TableRecovery CoordinationRecovery => new(Runtime.Coordination is not { } coordination ? throw CreateNoTableException() : coordination.Host?.Agreement
         ?? throw new InvalidOperationException("This node takes no part in the lock store, so it has nothing to recover. Call this on a node that has used Locks or Store."));
 
     /// <summary>
@@ -44,7 +44,7 @@ public sealed partial class GossipNode : ICoordinationNode
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     public async Task<TableStatus?> GetCoordinationStatusAsync(CancellationToken cancellationToken = default)
     {
-        var coordination = Active(nameof(GetCoordinationStatusAsync)).Coordination ?? throw NoTable();
+        var coordination = GetRunningRuntime(nameof(GetCoordinationStatusAsync)).Coordination ?? throw CreateNoTableException();
         return coordination.Host is { } host ? await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) : null;
     }
 }

@@ -14,7 +14,7 @@ public sealed partial class GossipNode
         ArgumentNullException.ThrowIfNull(change);
         var update = new NodeUpdate();
         change(update);
-        return Active(nameof(UpdateAsync)).UpdateAsync(update, cancellationToken);
+        return GetRunningRuntime(nameof(UpdateAsync)).UpdateAsync(update, cancellationToken);
     }
 
     /// <summary>Sets one of the node's own metadata values.</summary>

@@ -39,7 +39,7 @@ public sealed partial class GossipNode
 
         if (state == GossipNodeState.Stopped)
         {
-            _opened.TrySetResult(null); // has no effect if the node was started
+            _runtimeCreated.TrySetResult(null); // has no effect if the node was started
         }
     }
 }

@@ -84,7 +84,7 @@ public sealed partial class GossipNode
         try
         {
             await runtime.BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
-            await runtime.IntroducedAsync(results, cancellationToken).ConfigureAwait(false);
+            await runtime.WaitForIntroductionAsync(results, cancellationToken).ConfigureAwait(false);
         }
         catch (GossipStateException)
         {
@@ -103,7 +103,7 @@ public sealed partial class GossipNode
     public async Task LeaveAsync(CancellationToken cancellationToken = default)
     {
         // The token cancels only the wait for other members. Waiting for this lock needs no token: a start or a shutdown that holds it ends by itself.
-        await _lifecycle.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        await _lifecycleLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
             if (_state != GossipNodeState.Running)
@@ -113,15 +113,15 @@ public sealed partial class GossipNode
 
             SetState(GossipNodeState.Left);
             using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-            using var patience = new CancellationTokenSource(_options.StopTimeout, _time);
-            using var table = CancellationTokenSource.CreateLinkedTokenSource(wait.Token, patience.Token);
-            await Runtime.LeaveTableAsync(table.Token).ConfigureAwait(false);
-            await Runtime.ReleaseLocksAsync(table.Token).ConfigureAwait(false);
+            using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, _time);
+            using var handover = CancellationTokenSource.CreateLinkedTokenSource(wait.Token, stopTimeout.Token);
+            await Runtime.LeaveTableAsync(handover.Token).ConfigureAwait(false);
+            await Runtime.ReleaseLocksAsync(handover.Token).ConfigureAwait(false);
             await Runtime.LeaveAsync(wait.Token).ConfigureAwait(false);
         }
         finally
         {
-            _lifecycle.Release();
+            _lifecycleLock.Release();
         }
     }
 
@@ -134,12 +134,12 @@ public sealed partial class GossipNode
     /// <returns>A task that completes when everything is closed.</returns>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
-        Messages.ExcludeCaller();
+        Messages.ExcludeCurrentHandlerFromDrain();
         Streams.ExcludeCaller();
 
         // Cancels any start, join or leave that is in progress.
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _lifecycle.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        await _lifecycleLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
             if (_state is GossipNodeState.Stopped || RuntimeOrNull is not { } runtime)
@@ -160,7 +160,7 @@ public sealed partial class GossipNode
         }
         finally
         {
-            _lifecycle.Release();
+            _lifecycleLock.Release();
         }
     }
 
@@ -191,7 +191,7 @@ public sealed partial class GossipNode
     [OverloadResolutionPriority(-1)] // keeps GossipNode.StartAsync() a static call, as in version 0.1, even if the caller has a property named GossipNode
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
-        await _lifecycle.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _lifecycleLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             if (_state != GossipNodeState.Created)
@@ -204,12 +204,12 @@ public sealed partial class GossipNode
             try
             {
                 using var start = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-                var kept = await SharingViolation.OutlastAsync(() => StoreOwner.Find(_options), _time, start.Token).ConfigureAwait(false);
+                var storedId = await SharingViolation.RetryAsync(() => StoreOwner.Find(_options), _time, start.Token).ConfigureAwait(false);
                 var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, _options.Tls is { } tls ? new TlsLinks(tls, _logger) : null, _time, start.Token).ConfigureAwait(false);
-                var runtime = new NodeRuntime(_options, kept, plan, Messages, Streams, Keys, _time, _logger, RandomSeed, failed: () => _ = Task.Run(() => StopAsync())) { Instruments = Metrics.Registers };
+                var runtime = new NodeRuntime(_options, storedId, plan, Messages, Streams, Keys, _time, _logger, RandomSeed, onFailed: () => _ = Task.Run(() => StopAsync())) { Instruments = Metrics.Registers };
                 runtime.Probes.Answered = Metrics.OnProbe;
                 Volatile.Write(ref _runtime, runtime);
-                _opened.TrySetResult(runtime);
+                _runtimeCreated.TrySetResult(runtime);
                 Hooks.Watch(runtime.Views);
                 await runtime.StartAsync(start.Token).ConfigureAwait(false);
                 SetState(GossipNodeState.Running);
@@ -234,7 +234,7 @@ public sealed partial class GossipNode
         }
         finally
         {
-            _lifecycle.Release();
+            _lifecycleLock.Release();
         }
     }
 
@@ -252,16 +252,16 @@ public sealed partial class GossipNode
     {
         using var drainTimeout = new CancellationTokenSource(_options.StopTimeout * DrainShare, _time);
         using var drain = CancellationTokenSource.CreateLinkedTokenSource(drainTimeout.Token, cancellationToken);
-        var takesPart = !hasLeft && runtime.Failure is null;
+        var shouldLeave = !hasLeft && runtime.PumpFailure is null;
         try
         {
-            if (takesPart)
+            if (shouldLeave)
             {
                 await runtime.AnnounceLeavingAsync(CancellationToken.None).ConfigureAwait(false);
             }
 
-            await Task.WhenAll(Messages.DrainAsync(drain.Token), Streams.DrainAsync(drain.Token), takesPart ? runtime.LeaveTableAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
-            if (takesPart)
+            await Task.WhenAll(Messages.DrainAsync(drain.Token), Streams.DrainAsync(drain.Token), shouldLeave ? runtime.LeaveTableAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
+            if (shouldLeave)
             {
                 using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), _time);
                 using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, cancellationToken);
@@ -282,7 +282,7 @@ public sealed partial class GossipNode
     /// <summary>Checks that the node may join. A node that left gets a new generation.</summary>
     private async Task<NodeRuntime> BeginJoinAsync(CancellationToken cancellationToken)
     {
-        await _lifecycle.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _lifecycleLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             if (_state == GossipNodeState.Left)
@@ -291,11 +291,11 @@ public sealed partial class GossipNode
                 await Runtime.RejoinAsync(CancellationToken.None).ConfigureAwait(false);
             }
 
-            return Active(nameof(JoinAsync));
+            return GetRunningRuntime(nameof(JoinAsync));
         }
         finally
         {
-            _lifecycle.Release();
+            _lifecycleLock.Release();
         }
     }
 }

@@ -6,9 +6,9 @@ namespace Gossip;
 public sealed partial class GossipNode
 {
     /// <summary>The reserved message type number for a request to change another node's tags and metadata.</summary>
-    private const int UpdateType = 35;
+    private const int UpdateMessageType = 35;
 
-    private static readonly RequestOptions RemoteUpdate = new() { Timeout = TimeSpan.FromSeconds(5) };
+    private static readonly RequestOptions RemoteUpdateOptions = new() { Timeout = TimeSpan.FromSeconds(5) };
 
     /// <summary>Atomically changes the tags and metadata of any member that allows it (see <see cref="GossipOptions.AllowUpdates"/>).</summary>
     /// <param name="member">The member to change. This node can always change itself.</param>
@@ -24,7 +24,7 @@ public sealed partial class GossipNode
         ArgumentNullException.ThrowIfNull(change);
         var update = new NodeUpdate();
         change(update);
-        var runtime = Active(nameof(UpdateAsync));
+        var runtime = GetRunningRuntime(nameof(UpdateAsync));
         if (member == runtime.Identity.Instance.Id)
         {
             await runtime.UpdateAsync(update, cancellationToken).ConfigureAwait(false);
@@ -33,7 +33,7 @@ public sealed partial class GossipNode
 
         try
         {
-            await Messages.RequestOnceAsync(member, UpdateType, MessagePayload.FromBytes(update.Encode()), RemoteUpdate, cancellationToken).ConfigureAwait(false);
+            await Messages.RequestWithoutMiddlewareAsync(member, UpdateMessageType, MessagePayload.FromBytes(update.Encode()), RemoteUpdateOptions, cancellationToken).ConfigureAwait(false);
         }
         catch (NoHandlerException e)
         {
@@ -41,13 +41,13 @@ public sealed partial class GossipNode
         }
     }
 
-    private void AnswerUpdates() => Messages.Add(UpdateType, MessageVerb.Request, async (context, cancellationToken) =>
+    private void AddUpdateHandler() => Messages.AddHandler(UpdateMessageType, MessageVerb.Request, async (context, cancellationToken) =>
     {
-        await ApplyAsync(context.Payload.Encoded, cancellationToken).ConfigureAwait(false);
+        await ApplyRemoteUpdateAsync(context.Payload.Encoded, cancellationToken).ConfigureAwait(false);
         return MessagePayload.Empty;
     });
 
-    private async Task ApplyAsync(ReadOnlyMemory<byte> encoded, CancellationToken cancellationToken)
+    private async Task ApplyRemoteUpdateAsync(ReadOnlyMemory<byte> encoded, CancellationToken cancellationToken)
     {
         if (!_options.AllowUpdates)
         {
@@ -61,7 +61,7 @@ public sealed partial class GossipNode
 
         try
         {
-            await Active(nameof(UpdateAsync)).UpdateAsync(update, cancellationToken).ConfigureAwait(false);
+            await GetRunningRuntime(nameof(UpdateAsync)).UpdateAsync(update, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is MetadataLimitException or ArgumentException)
         {

@@ -16,7 +16,7 @@ public sealed partial class GossipNode
     /// <returns>The changes.</returns>
     public async IAsyncEnumerable<ClusterChange> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        if (await OpenedAsync(cancellationToken).ConfigureAwait(false) is { } runtime)
+        if (await WaitForRuntimeAsync(cancellationToken).ConfigureAwait(false) is { } runtime)
         {
             await foreach (var change in runtime.Views.ReadChangesAsync(cancellationToken).ConfigureAwait(false))
             {
@@ -47,7 +47,7 @@ public sealed partial class GossipNode
     public async Task<ClusterView> WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        if (await OpenedAsync(cancellationToken).ConfigureAwait(false) is { } runtime)
+        if (await WaitForRuntimeAsync(cancellationToken).ConfigureAwait(false) is { } runtime)
         {
             await foreach (var view in runtime.Views.ReadAsync(cancellationToken).ConfigureAwait(false))
             {
@@ -93,7 +93,7 @@ public sealed partial class GossipNode
     public async IAsyncEnumerable<ClusterView> TicksAsync(TimeSpan period, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var timer = new PeriodicTimer(period, _time);
-        if (await OpenedAsync(cancellationToken).ConfigureAwait(false) is not { } runtime)
+        if (await WaitForRuntimeAsync(cancellationToken).ConfigureAwait(false) is not { } runtime)
         {
             yield break;
         }

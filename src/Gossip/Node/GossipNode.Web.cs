@@ -20,8 +20,8 @@ public sealed partial class GossipNode
     public Task<bool> AcceptAsync(Stream stream, EndPoint? remote = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(stream);
-        var link = new ApplicationLink(stream, remote is IPEndPoint ip ? NodeEndpoint.From(ip) : NodeEndpoint.Nowhere);
-        return Active(nameof(AcceptAsync)).Sockets.Accept(link, new OperationCanceledException(cancellationToken), cancellationToken);
+        var link = new ApplicationLink(stream, remote is IPEndPoint ip ? NodeEndpoint.From(ip) : NodeEndpoint.NotListening);
+        return GetRunningRuntime(nameof(AcceptAsync)).Sockets.Accept(link, new OperationCanceledException(cancellationToken), cancellationToken);
     }
 
     internal GossipOptions Options => _options;
@@ -31,7 +31,7 @@ public sealed partial class GossipNode
     internal ILogger Logger => _logger;
 
     /// <summary>Whether the node can currently accept another connection from a web server.</summary>
-    internal bool HasRoomForLink => _state is GossipNodeState.Starting or GossipNodeState.Running or GossipNodeState.Stopping && RuntimeOrNull?.Sockets.HasRoom == true;
+    internal bool CanAcceptLink => _state is GossipNodeState.Starting or GossipNodeState.Running or GossipNodeState.Stopping && RuntimeOrNull?.Sockets.HasRoom == true;
 
     /// <summary>
     /// Accepts a connection from a web server. Cancelling <paramref name="closing"/> closes the connection. The task completes when the connection ends.
@@ -40,7 +40,7 @@ public sealed partial class GossipNode
     {
         if (RuntimeOrNull is { } runtime)
         {
-            return runtime.Sockets.Accept(link, closing: closing);
+            return runtime.Sockets.Accept(link, closeToken: closing);
         }
 
         link.Dispose();

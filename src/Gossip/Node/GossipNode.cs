@@ -25,10 +25,10 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     private readonly GossipOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly SemaphoreSlim _lifecycle = new(1, 1);
+    private readonly SemaphoreSlim _lifecycleLock = new(1, 1);
     private readonly RemoteExplanations _explanations;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly TaskCompletionSource<NodeRuntime?> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<NodeRuntime?> _runtimeCreated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeRuntime? _runtime;
     private volatile GossipNodeState _state;
 
@@ -51,8 +51,8 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
         Keys.Cluster = new KeyDistributor(this, options.AllowKeyChanges, _logger);
         _explanations = new RemoteExplanations(this);
         Metrics = new GossipMetrics(this, meterFactory);
-        AnswerActivity();
-        AnswerUpdates();
+        AddActivityHandler();
+        AddUpdateHandler();
     }
 
     /// <summary>Gets the current state of the node.</summary>
@@ -75,7 +75,7 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     public ITableClient Table =>
-        Runtime.Table?.Client ?? throw NoTable();
+        Runtime.Table?.Client ?? throw CreateNoTableException();
 
     /// <summary>
     /// Gets the status of the table and its voters as this node knows it, without contacting other nodes. <see cref="TableStatus.Coordination"/> holds the
@@ -87,7 +87,7 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     public async Task<TableStatus> GetTableStatusAsync(CancellationToken cancellationToken = default)
     {
-        var table = Active(nameof(GetTableStatusAsync)).Table ?? throw NoTable();
+        var table = GetRunningRuntime(nameof(GetTableStatusAsync)).Table ?? throw CreateNoTableException();
         var status = await table.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         return status with { Coordination = await GetCoordinationStatusAsync(cancellationToken).ConfigureAwait(false) };
     }
@@ -95,7 +95,7 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// <summary>Gets the methods that recover the table after it has lost a majority of its voters, and that detect such a recovery.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
-    public TableRecovery TableRecovery => new(Runtime.Table?.Agreement ?? throw NoTable());
+    public TableRecovery TableRecovery => new(Runtime.Table?.Agreement ?? throw CreateNoTableException());
 
     /// <summary>
     /// Gets the keys that encrypt the node's packets, from <see cref="GossipOptions.EncryptionKeys"/>. They can be changed at any time, either on this node
@@ -117,10 +117,10 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// <returns>The score.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public Task<int> GetHealthScoreAsync(CancellationToken cancellationToken = default) =>
-        Active("GetHealthScoreAsync").Pump.CallAsync((engine, _) => engine.AwarenessScore, cancellationToken);
+        GetRunningRuntime("GetHealthScoreAsync").Pump.CallAsync((engine, _) => engine.AwarenessScore, cancellationToken);
 
     /// <summary>The seed of the node's random number generator. Simulations set it to reproduce a run.</summary>
-    internal ulong RandomSeed { get; init; } = NewSeed();
+    internal ulong RandomSeed { get; init; } = CreateRandomSeed();
 
     internal GossipMetrics Metrics { get; }
 
@@ -141,7 +141,7 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// <returns>True if the member was known and was either dead or had left.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken = default) =>
-        Active(nameof(ForgetAsync)).Pump.CallAsync((engine, now) => engine.Forget(now, id), cancellationToken);
+        GetRunningRuntime(nameof(ForgetAsync)).Pump.CallAsync((engine, now) => engine.Forget(now, id), cancellationToken);
 
     /// <summary>
     /// Explains why a member has its state in this node's view. A client does not probe members itself, so it asks a member for the explanation.
@@ -152,14 +152,14 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public async Task<Explanation?> ExplainAsync(NodeId id, CancellationToken cancellationToken = default)
     {
-        var own = await ExplainHereAsync(id, cancellationToken).ConfigureAwait(false);
-        return own is not null && IsClient ? await _explanations.AskAsync(own, cancellationToken).ConfigureAwait(false) : own;
+        var local = await ExplainLocallyAsync(id, cancellationToken).ConfigureAwait(false);
+        return local is not null && IsClient ? await _explanations.AskAsync(local, cancellationToken).ConfigureAwait(false) : local;
     }
 
     /// <summary>Explains the state of a member from this node's own observations and the reports of other members.</summary>
-    internal Task<Explanation?> ExplainHereAsync(NodeId id, CancellationToken cancellationToken)
+    internal Task<Explanation?> ExplainLocallyAsync(NodeId id, CancellationToken cancellationToken)
     {
-        var pump = Active(nameof(ExplainAsync)).Pump;
+        var pump = GetRunningRuntime(nameof(ExplainAsync)).Pump;
         return pump.CallAsync(
             (engine, _) => engine.Table.TryFind(id, out var member)
                 ? new Explanation(
@@ -172,19 +172,19 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
             cancellationToken);
     }
 
-    private static ulong NewSeed()
+    private static ulong CreateRandomSeed()
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong)];
         RandomNumberGenerator.Fill(bytes);
         return BinaryPrimitives.ReadUInt64LittleEndian(bytes);
     }
 
-    private static InvalidOperationException NoTable() =>
+    private static InvalidOperationException CreateNoTableException() =>
         new("This node has no table. Set GossipOptions.Table, for example to a new TableOptions, before it starts.");
 
     /// <summary>Waits for the start. Returns null when the node stops without having started.</summary>
-    private Task<NodeRuntime?> OpenedAsync(CancellationToken cancellationToken) => _opened.Task.WaitAsync(cancellationToken);
+    private Task<NodeRuntime?> WaitForRuntimeAsync(CancellationToken cancellationToken) => _runtimeCreated.Task.WaitAsync(cancellationToken);
 
-    private NodeRuntime Active(string operation) =>
+    private NodeRuntime GetRunningRuntime(string operation) =>
         _state == GossipNodeState.Running ? Runtime : throw new GossipStateException(operation, _state);
 }

@@ -42,7 +42,7 @@ public sealed record NodeActivity
     /// <summary>The time of the snapshot by the node's clock, or null if the node's library version does not report it.</summary>
     public DateTimeOffset? Time { get; init; }
 
-    internal static NodeActivity Of(GossipNode node)
+    internal static NodeActivity Capture(GossipNode node)
     {
         var (runtime, counters) = (node.Runtime, node.Messages.Counters);
         return new NodeActivity

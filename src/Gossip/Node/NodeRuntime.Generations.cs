@@ -11,10 +11,10 @@ internal sealed partial class NodeRuntime
         (_, now) =>
         {
             _leaving = false;
-            Identity.Renew(_time.GetUtcNow(), above: 0, _random);
+            Identity.AdvanceGeneration(_time.GetUtcNow(), above: 0, _random);
             BeginNextGeneration(now, joining: true);
-            Table?.Agreement.Return();
-            Coordination?.Host?.Return();
+            Table?.Agreement.Rejoin();
+            Coordination?.Host?.Rejoin();
             return true;
         },
         cancellationToken);
@@ -41,21 +41,21 @@ internal sealed partial class NodeRuntime
             throw results[0].Error!;
         }
 
-        Seeds.Report(results, SeedRetry.FirstDelay);
+        Seeds.LogResults(results, SeedRetry.InitialDelay);
         if (!results.Any(result => result.Succeeded))
         {
             GossipLog.Alone(_logger, Seeds.Count);
             await BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        await IntroducedAsync(results, cancellationToken).ConfigureAwait(false);
+        await WaitForIntroductionAsync(results, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
     /// After a successful join, waits until this node and the other members (those that its seeds know) have learned of each other. Waits no longer than the
     /// join timeout.
     /// </summary>
-    public async Task IntroducedAsync(IReadOnlyList<JoinResult> results, CancellationToken cancellationToken)
+    public async Task WaitForIntroductionAsync(IReadOnlyList<JoinResult> results, CancellationToken cancellationToken)
     {
         if (results.Any(result => result.Succeeded))
         {
@@ -75,20 +75,20 @@ internal sealed partial class NodeRuntime
             return; // already raised, or the node is leaving or has left
         }
 
-        Identity.Renew(_time.GetUtcNow(), above: known, _random);
+        Identity.AdvanceGeneration(_time.GetUtcNow(), above: known, _random);
         GossipLog.GenerationRaised(_logger, known, Identity.Instance);
         BeginNextGeneration(Pump.Now, joining: false);
     }
 
-    private void BeginNextGeneration(Moment now, bool joining) => Pump.Replace((last, outbox) =>
+    private void BeginNextGeneration(Moment now, bool joining) => Pump.ReplaceEngine((previous, outbox) =>
     {
-        last.Abandon(now);
-        var next = new GossipEngine(EngineOptions(), outbox);
+        previous.Abandon(now);
+        var next = new GossipEngine(CreateEngineOptions(), outbox);
         next.Start(now, joining);
-        next.InheritFacts(now, last);
+        next.InheritFacts(now, previous);
         if (!joining)
         {
-            next.JoinMembersOf(now, last);
+            next.JoinThroughMembersOf(now, previous);
         }
 
         return next;

@@ -10,7 +10,7 @@ internal sealed partial class NodeRuntime
 {
     public void OnDataPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
-        if (IsOfThisCluster(header))
+        if (IsFromThisCluster(header))
         {
             BindConnection(header, connection);
             _messaging.OnPacket(header, packet, connection);
@@ -19,7 +19,7 @@ internal sealed partial class NodeRuntime
 
     public void OnStreamPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection connection)
     {
-        if (IsOfThisCluster(header))
+        if (IsFromThisCluster(header))
         {
             BindConnection(header, connection);
             _streams.OnPacket(header, packet, connection);
@@ -28,7 +28,7 @@ internal sealed partial class NodeRuntime
 
     public void OnStreamUndeliverable(ReadOnlySpan<byte> packet) => _streams.OnUndeliverable(packet);
 
-    public void OnRoom(ITransportConnection connection) => _streams.OnRoom(connection);
+    public void OnRoom(ITransportConnection connection) => _streams.OnSendSpaceAvailable(connection);
 
     public void OnConnectionEnded(ITransportConnection connection)
     {
@@ -38,7 +38,7 @@ internal sealed partial class NodeRuntime
 
     public void OnAgreementPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection connection)
     {
-        if (Table is not null && IsOfThisCluster(header))
+        if (Table is not null && IsFromThisCluster(header))
         {
             BindConnection(header, connection);
             if (AgreementPacket.KindOf(packet) < MessageKind.CoordinationRequest)
@@ -64,10 +64,10 @@ internal sealed partial class NodeRuntime
         {
             Joiner.OnTlsRefused(peer, refused);
         }
-        else if (error is LinkRefusedException { IsAboutToken: true })
+        else if (error is LinkRefusedException { IsTokenRefused: true })
         {
             Joiner.OnTokenRefused(peer);
-            if (_refusals.TryTake())
+            if (_refusalLimit.TryAcquire())
             {
                 GossipLog.TokenRefused(_logger, peer.ToString());
             }
@@ -78,7 +78,7 @@ internal sealed partial class NodeRuntime
 
     public void OnAcceptFailed(Exception error) => GossipLog.AcceptFailed(_logger, Transport.LocalEndpoint.ToString(), error.Message);
 
-    private bool IsOfThisCluster(in PacketHeader header) =>
+    private bool IsFromThisCluster(in PacketHeader header) =>
         header.ClusterHash == Identity.ClusterHash
         && header.KeyId == 0
         && Identity.Versions.Contains(header.Version);

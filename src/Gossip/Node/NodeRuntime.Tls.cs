@@ -15,17 +15,17 @@ internal sealed partial class NodeRuntime
             Joiner.OnTlsRefused(dialled, reason);
         }
 
-        if (_refusals.TryTake())
+        if (_refusalLimit.TryAcquire())
         {
             GossipLog.TlsRefused(_logger, (dialled.IsNone ? reason.Remote : dialled).ToString(), reason.Message);
         }
     }
 
-    public void OnImpostor(NodeId speaker, NodeId claimed, ITransportConnection connection)
+    public void OnImpostor(NodeId authenticated, NodeId claimed, ITransportConnection connection)
     {
-        if (_warnings.TryTake())
+        if (_warningLimit.TryAcquire())
         {
-            GossipLog.Impostor(_logger, speaker, connection.RemoteEndpoint.ToString(), claimed);
+            GossipLog.Impostor(_logger, authenticated, connection.RemoteEndpoint.ToString(), claimed);
         }
     }
 }

@@ -16,10 +16,10 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     private readonly GossipMessaging _messaging;
     private readonly GossipStreams _streams;
     private readonly AddressPlan _plan;
-    private readonly SealedTransport _sealing;
+    private readonly SealedTransport _sealedTransport;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly Action _failed;
+    private readonly Action _onFailed;
     private readonly SeededRandom _random;
     private readonly HybridClock _clock = new();
     private readonly CancellationTokenSource _stop = new();
@@ -27,13 +27,13 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     private volatile TaskCompletionSource _introduced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _seedLoop = Task.CompletedTask;
     private long _viewVersion;
-    private readonly LogLimit _warnings;
-    private readonly LogLimit _refusals; // a separate limit: other nodes can trigger refusals, which must not suppress other warnings
+    private readonly LogLimit _warningLimit;
+    private readonly LogLimit _refusalLimit; // a separate limit: other nodes can trigger refusals, which must not suppress other warnings
     private volatile bool _leaving;
 
-    public NodeRuntime(GossipOptions options, NodeId? kept, AddressPlan plan, GossipMessaging messaging, GossipStreams streams, GossipKeys keys, TimeProvider time, ILogger logger, ulong randomSeed, Action failed)
+    public NodeRuntime(GossipOptions options, NodeId? storedId, AddressPlan plan, GossipMessaging messaging, GossipStreams streams, GossipKeys keys, TimeProvider time, ILogger logger, ulong randomSeed, Action onFailed)
     {
-        _failed = failed;
+        _onFailed = onFailed;
         Stopped = _stop.Token;
         _options = options;
         _plan = plan;
@@ -41,20 +41,20 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         _streams = streams;
         _time = time;
         _logger = logger;
-        _warnings = new LogLimit(time, WarningInterval);
-        _refusals = new LogLimit(time, WarningInterval);
+        _warningLimit = new LogLimit(time, WarningInterval);
+        _refusalLimit = new LogLimit(time, WarningInterval);
         _random = new SeededRandom(randomSeed);
-        Identity = new NodeIdentity(options, kept, plan.Advertised, time.GetUtcNow(), _random);
+        Identity = new NodeIdentity(options, storedId, plan.Advertised, time.GetUtcNow(), _random);
         plan.Tls?.Self = Identity.Instance.Id;
         MaxDatagramSize = options.MaxDatagramSize - (keys.Primary is null ? 0 : SealFormat.Overhead);
-        _sealing = new SealedTransport(
+        _sealedTransport = new SealedTransport(
             plan.Transport,
             keys,
             new SealScope(options.ClusterName, options.ServiceId),
             SealCapacity.For(options.MaxMembers),
             new KeyMismatchWatch(dialled => Joiner!.OnKeyMismatch(dialled), time, logger),
             time);
-        Pump = new Pump(_sealing, EngineOptions(), this, time);
+        Pump = new Pump(_sealedTransport, CreateEngineOptions(), this, time);
         var local = new ClusterMember
         {
             Instance = Identity.Instance,
@@ -65,8 +65,8 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
             IsLocal = true,
         };
         Views = new ViewFeed(new ClusterView(0, local, [local]));
-        Joiner = new Joiner(Pump, SeedLookup.Resolver(options.DnsServers, time, _random.NextUInt64()), () => Identity.Endpoint, time);
-        Seeds = new SeedRetry(Joiner, Views, SeedSources.Of(options.SeedsFile, options.SeedProviders, time, logger), time, logger, options.Client ? SeedRetry.LastDelayOfClient : SeedRetry.LastDelay);
+        Joiner = new Joiner(Pump, SeedLookup.CreateResolver(options.DnsServers, time, _random.NextUInt64()), () => Identity.Endpoint, time);
+        Seeds = new SeedRetry(Joiner, Views, SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger), time, logger, options.Client ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
         Seeds.Add(plan.Seeds, SeedsAreGuesses);
     }
 
@@ -80,11 +80,11 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
 
     public ViewFeed Views { get; }
 
-    public ITransport Transport => _sealing;
+    public ITransport Transport => _sealedTransport;
 
     public SocketTransport Sockets => _plan.Sockets;
 
-    public SealCounters Seals => _sealing.Counters;
+    public SealCounters Seals => _sealedTransport.Counters;
 
     /// <summary>The largest packet that fits in a datagram after encryption, in bytes.</summary>
     public int MaxDatagramSize { get; }
@@ -98,12 +98,12 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     public bool SeedsAreGuesses => _options.Seeds.Count == 0 && !_options.HasSeedProviders;
 
     /// <summary>The exception that ended the pump (the membership engine's processing loop), or null.</summary>
-    public Exception? Failure { get; private set; }
+    public Exception? PumpFailure { get; private set; }
 
     /// <summary>
     /// The error that stopped the node, or stopped its voting on the table or lock store. Only a process restart fixes it. Null if there is none.
     /// </summary>
-    public Exception? Fault => Failure ?? Table?.Agreement.Failure ?? Coordination?.Host?.Agreement.Failure;
+    public Exception? FatalError => PumpFailure ?? Table?.Agreement.Failure ?? Coordination?.Host?.Agreement.Failure;
 
     /// <summary>Whether any of the node's processing loops (pumps) has work to do.</summary>
     public bool IsBusy => Pump.IsBusy || Table?.Agreement.IsBusy == true || Coordination?.Host?.Agreement.IsBusy == true;
@@ -128,13 +128,13 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     {
         if (_options.Table is not null)
         {
-            var isDeveloper = !_options.Client && !_options.WebOnly && _options.BindAddress is null && SeedsAreGuesses;
+            var usesDevelopmentDefaults = !_options.Client && !_options.WebOnly && _options.BindAddress is null && SeedsAreGuesses;
             var hosting = new RegisterHosting(_options, Identity, Pump, Views, Transport, _time, _logger, _stop.Token) { Instruments = Instruments };
-            Table = await NodeTable.OpenAsync(hosting, isDeveloper, _random, cancellationToken).ConfigureAwait(false);
+            Table = await NodeTable.OpenAsync(hosting, usesDevelopmentDefaults, _random, cancellationToken).ConfigureAwait(false);
             Coordination = new NodeCoordination(hosting, Table, new SeededRandom(_random.NextUInt64()));
         }
 
-        await Seeds.AskAsync(cancellationToken).ConfigureAwait(false);
+        await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);
         Pump.Start();
         await Pump.CallAsync(
             (engine, now) =>
@@ -214,10 +214,10 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
             await Table.DisposeAsync().ConfigureAwait(false);
         }
 
-        await _sealing.DisposeAsync().ConfigureAwait(false);
+        await _sealedTransport.DisposeAsync().ConfigureAwait(false);
         await Pump.DisposeAsync().ConfigureAwait(false);
         _plan.Dispose();
-        EndWaits();
+        ReleaseWaiters();
         Views.Complete();
         _stop.Dispose();
     }
@@ -238,8 +238,8 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         Views.Publish(view);
         _messaging.OnViewChanged(view);
         _streams.OnViewChanged(view);
-        Table?.Agreement.OnView();
-        Coordination?.OnView(view);
+        Table?.Agreement.OnViewChanged();
+        Coordination?.OnViewChanged(view);
     }
 
     public void OnEngineEvent(in EngineEvent engineEvent)
@@ -270,13 +270,13 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
             case EngineEventKind.GenerationOutdated:
                 RaiseGeneration(engineEvent.Generation);
                 break;
-            case EngineEventKind.IdentityConflict when _warnings.TryTake():
+            case EngineEventKind.IdentityConflict when _warningLimit.TryAcquire():
                 GossipLog.IdentityConflict(_logger, Identity.Instance.Id, engineEvent.Endpoint.ToString());
                 break;
-            case EngineEventKind.NewcomerRefused when _refusals.TryTake():
+            case EngineEventKind.NewcomerRefused when _refusalLimit.TryAcquire():
                 GossipLog.NewcomerRefused(_logger, engineEvent.Subject, engineEvent.Endpoint.ToString(), engineEvent.Reason);
                 break;
-            case EngineEventKind.TableFull when _warnings.TryTake():
+            case EngineEventKind.TableFull when _warningLimit.TryAcquire():
                 GossipLog.TableFull(_logger, _options.MaxMembers, engineEvent.Subject, engineEvent.Endpoint.ToString());
                 break;
             default:
@@ -286,21 +286,21 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
 
     public void OnPumpFailed(Exception error)
     {
-        Failure = error;
+        PumpFailure = error;
         GossipLog.PumpFailed(_logger, error);
-        EndWaits();
-        _failed();
+        ReleaseWaiters();
+        _onFailed();
     }
 
     /// <summary>Releases all callers that wait for a join or a leave. The pump has ended, so it will not complete them.</summary>
-    private void EndWaits()
+    private void ReleaseWaiters()
     {
         _leaveSettled.TrySetResult();
         _introduced.TrySetResult();
         Joiner.Stop();
     }
 
-    private EngineOptions EngineOptions() => new()
+    private EngineOptions CreateEngineOptions() => new()
     {
         Self = Identity.Instance,
         Endpoint = Identity.Endpoint,
@@ -370,7 +370,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
             return; // the member was already dead or had left when this node first learned of it
         }
 
-        Counters.Count(change.Before, change.After);
+        Counters.CountTransition(change.Before, change.After);
         var worse = change.After is MemberState.Suspect or MemberState.Dead;
         if (worse)
         {

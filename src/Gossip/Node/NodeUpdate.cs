@@ -7,7 +7,7 @@ namespace Gossip;
 public sealed class NodeUpdate
 {
     private const int ChangeField = 1;
-    private const ulong AnyStamp = 1; // a placeholder: the node that applies the change assigns the real timestamp
+    private const ulong PlaceholderStamp = 1; // a placeholder: the node that applies the change assigns the real timestamp
 
     private readonly List<FactChange> _changes = [];
 
@@ -46,7 +46,7 @@ public sealed class NodeUpdate
     {
         foreach (var (kind, key, value) in update._changes)
         {
-            writer.Bytes(ChangeField, Fact.Create(kind, key, value, AnyStamp).Encoded);
+            writer.Bytes(ChangeField, Fact.Create(kind, key, value, PlaceholderStamp).Encoded);
         }
     });
 

@@ -9,7 +9,7 @@ namespace Gossip.Node;
 internal sealed class RemoteExplanations
 {
     /// <summary>The reserved message type number for an explanation request. The payload is the id of the member to explain.</summary>
-    public const int QuestionType = 34;
+    public const int ExplainMessageType = 34;
 
     private const int SinceField = 1;
     private const int DeclaredDeadByField = 2;
@@ -25,41 +25,41 @@ internal sealed class RemoteExplanations
     /// </summary>
     private const int MaxEntries = 64;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     private readonly GossipNode _node;
 
     public RemoteExplanations(GossipNode node)
     {
         _node = node;
-        node.Messages.Add(QuestionType, MessageVerb.Request, AnswerAsync);
+        node.Messages.AddHandler(ExplainMessageType, MessageVerb.Request, HandleRequestAsync);
     }
 
     /// <summary>
     /// Asks a member for a fuller explanation than the client's own. For a dead member, it prefers to ask the member that declared the death, which knows the
     /// most.
     /// </summary>
-    /// <returns>The explanation in the answer, or <paramref name="own"/> if there is no valid answer.</returns>
-    public async Task<Explanation> AskAsync(Explanation own, CancellationToken cancellationToken)
+    /// <returns>The explanation in the answer, or <paramref name="local"/> if there is no valid answer.</returns>
+    public async Task<Explanation> AskAsync(Explanation local, CancellationToken cancellationToken)
     {
-        var others = _node.View.Present.Where(member => !member.IsLocal && member.Id != own.Member.Id).Select(static member => member.Id).ToList();
+        var others = _node.View.Present.Where(member => !member.IsLocal && member.Id != local.Member.Id).Select(static member => member.Id).ToList();
         if (others.Count == 0)
         {
-            return own;
+            return local;
         }
 
-        var witness = own.DeclaredDeadBy is { } accuser && others.Contains(accuser) ? accuser : others[0];
-        var question = new byte[NodeId.Size];
-        own.Member.Id.Write(question);
-        var (_, answer) = await _node.Messages.AskAsync(witness, QuestionType, MessagePayload.FromBytes(question), Patience, cancellationToken).ConfigureAwait(false);
-        return answer.Outcome == SendOutcome.Handled && Read(answer.Reply.Encoded.Span, own) is { } told ? told : own;
+        var witness = local.DeclaredDeadBy is { } accuser && others.Contains(accuser) ? accuser : others[0];
+        var payload = new byte[NodeId.Size];
+        local.Member.Id.Write(payload);
+        var (_, answer) = await _node.Messages.SendLibraryRequestAsync(witness, ExplainMessageType, MessagePayload.FromBytes(payload), RequestTimeout, cancellationToken).ConfigureAwait(false);
+        return answer.Outcome == SendOutcome.Handled && Read(answer.Reply.Encoded.Span, local) is { } remote ? remote : local;
     }
 
     /// <summary>Reads an answer from untrusted bytes. Returns null when they are malformed.</summary>
-    public static Explanation? Read(ReadOnlySpan<byte> source, Explanation own)
+    public static Explanation? Read(ReadOnlySpan<byte> source, Explanation local)
     {
         ulong since = 0;
-        NodeId declared = default;
+        NodeId declaredDeadBy = default;
         List<NodeId> accusers = [];
         List<Evidence> evidence = [];
         var reader = new WireReader(source);
@@ -71,7 +71,7 @@ internal sealed class RemoteExplanations
                     reader.Read(ref since);
                     break;
                 case DeclaredDeadByField:
-                    reader.Read(ref declared);
+                    reader.Read(ref declaredDeadBy);
                     break;
                 case AccuserField:
                     NodeId accuser = default;
@@ -88,15 +88,15 @@ internal sealed class RemoteExplanations
 
         return reader.Malformed || accusers.Count > MaxEntries || evidence.Count > MaxEntries || Time(since) is not { } time
             ? null
-            : new Explanation(own.Member, time, [.. evidence], [.. accusers], declared.IsNone ? null : declared);
+            : new Explanation(local.Member, time, [.. evidence], [.. accusers], declaredDeadBy.IsNone ? null : declaredDeadBy);
     }
 
     public static byte[] Encode(Explanation explanation) => WireEncoding.Encode(explanation, static (ref WireWriter writer, Explanation explanation) =>
     {
         writer.Fixed64(SinceField, (ulong)explanation.Since.UtcTicks);
-        if (explanation.DeclaredDeadBy is { } declared)
+        if (explanation.DeclaredDeadBy is { } declaredDeadBy)
         {
-            writer.Id(DeclaredDeadByField, declared);
+            writer.Id(DeclaredDeadByField, declaredDeadBy);
         }
 
         foreach (var accuser in explanation.Accusers)
@@ -114,14 +114,14 @@ internal sealed class RemoteExplanations
         }
     });
 
-    private async ValueTask<MessagePayload> AnswerAsync(MessageContext context, CancellationToken cancellationToken)
+    private async ValueTask<MessagePayload> HandleRequestAsync(MessageContext context, CancellationToken cancellationToken)
     {
         if (context.Payload.Size != NodeId.Size)
         {
             throw new AnswerException(Answer.Refused("the question is malformed"));
         }
 
-        var explanation = await _node.ExplainHereAsync(NodeId.Read(context.Payload.Encoded.Span), cancellationToken).ConfigureAwait(false);
+        var explanation = await _node.ExplainLocallyAsync(NodeId.Read(context.Payload.Encoded.Span), cancellationToken).ConfigureAwait(false);
         return explanation is null ? throw new AnswerException(Answer.Refused("the member is unknown")) : MessagePayload.FromBytes(Encode(explanation));
     }
 

@@ -15,8 +15,8 @@ internal static class UntrustedText
     /// <summary>The limit in characters for text quoted in a message, so that the message does not repeat a whole file that was given by mistake.</summary>
     public const int MaxQuoted = 100;
 
-    private const char Cut = '…';
-    private const char Unfit = '?';
+    private const char Ellipsis = '…';
+    private const char ReplacementChar = '?';
 
     /// <summary>These two format characters are kept, because emoji and some scripts need them.</summary>
     private const int ZeroWidthNonJoiner = 0x200C;
@@ -35,7 +35,7 @@ internal static class UntrustedText
         {
             if (clean.Length + rune.Utf16SequenceLength > maxLength)
             {
-                return clean.Append(Cut).ToString();
+                return clean.Append(Ellipsis).ToString();
             }
 
             if (Replacement(rune) is { } replacement)
@@ -55,11 +55,11 @@ internal static class UntrustedText
     /// Returns the given exception for use as an inner exception, or null if a message in its chain has characters that <see cref="Clean"/> would replace.
     /// The whole chain is checked, because loggers also write inner exceptions.
     /// </summary>
-    public static Exception? Fit(Exception cause)
+    public static Exception? SafeOrNull(Exception cause)
     {
-        for (var each = cause; each is not null; each = each.InnerException)
+        for (var current = cause; current is not null; current = current.InnerException)
         {
-            if (Clean(each.Message, int.MaxValue) != each.Message)
+            if (Clean(current.Message, int.MaxValue) != current.Message)
             {
                 return null;
             }
@@ -71,8 +71,8 @@ internal static class UntrustedText
     private static char? Replacement(Rune rune) => Rune.GetUnicodeCategory(rune) switch
     {
         UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator => ' ',
-        UnicodeCategory.Control => rune.Value is '\r' or '\n' or '\t' ? ' ' : Unfit,
-        UnicodeCategory.Format when rune.Value is not (ZeroWidthNonJoiner or ZeroWidthJoiner) => Unfit,
+        UnicodeCategory.Control => rune.Value is '\r' or '\n' or '\t' ? ' ' : ReplacementChar,
+        UnicodeCategory.Format when rune.Value is not (ZeroWidthNonJoiner or ZeroWidthJoiner) => ReplacementChar,
         _ => null,
     };
 }

@@ -10,10 +10,10 @@ namespace Gossip;
 /// <param name="IsPrimary">Whether the node encrypts its packets with this key.</param>
 public sealed record GossipKeyInfo(string Id, string Fingerprint, GossipCipher Cipher, bool IsPrimary)
 {
-    internal static string FingerprintText(Bits128 fingerprint) => fingerprint.ToString();
+    internal static string FormatFingerprint(Bits128 fingerprint) => fingerprint.ToString();
 
     internal static GossipKeyInfo Of(Bits128 fingerprint, GossipCipher cipher, bool isPrimary) =>
-        new(RingKey.IdText(RingKey.IdOf(fingerprint)), FingerprintText(fingerprint), cipher, isPrimary);
+        new(RingKey.FormatId(RingKey.IdOf(fingerprint)), FormatFingerprint(fingerprint), cipher, isPrimary);
 }
 
 /// <summary>The keys of one member, and the outcome of a key change on that member.</summary>

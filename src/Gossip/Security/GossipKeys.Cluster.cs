@@ -10,7 +10,7 @@ public sealed partial class GossipKeys
     /// <summary>
     /// The maximum number of members that are asked concurrently. Each answers within one round trip, so more concurrent requests would only fill queues.
     /// </summary>
-    private const int Concurrency = 64;
+    private const int MaxConcurrency = 64;
 
     /// <summary>Sends key changes to the other members. Set by the node that owns the keys.</summary>
     internal IKeyCluster? Cluster { get; set; }
@@ -47,10 +47,10 @@ public sealed partial class GossipKeys
     public Task<KeyChangeResult> AddEverywhereAsync(string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var cluster = Joined();
+        var cluster = GetCluster();
         var added = RingKey.Parse(key);
-        Change(ring => ring.With(added));
-        return OrderAsync(cluster, new KeyOrder(KeyAction.Install, added.Fingerprint, added), cancellationToken);
+        UpdateRing(ring => ring.With(added));
+        return SendToAllMembersAsync(cluster, new KeyRequest(KeyAction.Install, added.Fingerprint, added), cancellationToken);
     }
 
     /// <summary>
@@ -75,23 +75,23 @@ public sealed partial class GossipKeys
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
     public async Task<KeyChangeResult> UseEverywhereAsync(string keyOrId, bool force = false, CancellationToken cancellationToken = default)
     {
-        var cluster = Joined();
+        var cluster = GetCluster();
         var key = Find(_ring, keyOrId) ?? throw new GossipKeyException("This node does not have the key. Add it to all members first, with AddEverywhereAsync.");
-        var fingerprint = GossipKeyInfo.FingerprintText(key.Fingerprint);
+        var fingerprint = GossipKeyInfo.FormatFingerprint(key.Fingerprint);
         if (!force)
         {
             var unready = (await ListCoreAsync(cancellationToken).ConfigureAwait(false))
-                .Where(member => member.Error is not null || !member.AllowsChanges || !Has(member, fingerprint)).ToArray();
-            RefuseFor(
+                .Where(member => member.Error is not null || !member.AllowsChanges || !HasKey(member, fingerprint)).ToArray();
+            ThrowIfAnyUnready(
                 unready,
                 $"Key {key} was not made the primary key",
                 member => !member.AllowsChanges ? "does not allow changes" : "lacks the key",
                 "If a member lacks the key, call AddEverywhereAsync again. If it does not answer, wait for it or stop it. Passing force: true continues anyway, and may cut these members off.");
         }
 
-        var result = await OrderAsync(cluster, new KeyOrder(KeyAction.Use, key.Fingerprint), cancellationToken).ConfigureAwait(false);
-        Change(ring => ring.Find(key.Id) is { } present && present.Fingerprint == key.Fingerprint ? ring.WithPrimary(present) : ring);
-        return WithSelf(result);
+        var result = await SendToAllMembersAsync(cluster, new KeyRequest(KeyAction.Use, key.Fingerprint), cancellationToken).ConfigureAwait(false);
+        UpdateRing(ring => ring.Find(key.Id) is { } present && present.Fingerprint == key.Fingerprint ? ring.WithPrimary(present) : ring);
+        return WithLocalKeys(result);
     }
 
     /// <summary>
@@ -114,27 +114,27 @@ public sealed partial class GossipKeys
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
     public async Task<KeyChangeResult> RemoveEverywhereAsync(string keyOrId, bool force = false, CancellationToken cancellationToken = default)
     {
-        var cluster = Joined();
+        var cluster = GetCluster();
         var members = await ListCoreAsync(cancellationToken).ConfigureAwait(false);
         var key = Find(members, keyOrId) ?? throw new GossipKeyException("No member has the key. Call ListAsync to see which keys the members have.");
-        if (_ring.Primary is { } primary && GossipKeyInfo.FingerprintText(primary.Fingerprint) == key.Fingerprint)
+        if (_ring.Primary is { } primary && GossipKeyInfo.FormatFingerprint(primary.Fingerprint) == key.Fingerprint)
         {
             throw new GossipKeyException($"Key {primary} is this node's primary key. Make another key the primary one first, with UseEverywhereAsync.");
         }
 
         if (!force)
         {
-            RefuseFor(
-                [.. members.Where(member => member.Error is not null || member.Keys.Any(held => held.IsPrimary && held.Fingerprint == key.Fingerprint))],
+            ThrowIfAnyUnready(
+                [.. members.Where(member => member.Error is not null || member.Keys.Any(existing => existing.IsPrimary && existing.Fingerprint == key.Fingerprint))],
                 $"Key {key.Id} was not removed",
                 static _ => "still encrypts with it",
                 "Switch all members to another key with UseEverywhereAsync. If a member does not answer, wait for it or stop it. Passing force: true continues anyway, and may cut these members off.");
         }
 
         Bits128 fingerprint = UInt128.Parse(key.Fingerprint, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
-        var result = await OrderAsync(cluster, new KeyOrder(KeyAction.Remove, fingerprint), cancellationToken).ConfigureAwait(false);
-        Change(ring => Held(ring, fingerprint) is { } held && held != ring.Primary ? ring.Without(held) : ring);
-        return WithSelf(result);
+        var result = await SendToAllMembersAsync(cluster, new KeyRequest(KeyAction.Remove, fingerprint), cancellationToken).ConfigureAwait(false);
+        UpdateRing(ring => FindByFingerprint(ring, fingerprint) is { } existing && existing != ring.Primary ? ring.Without(existing) : ring);
+        return WithLocalKeys(result);
     }
 
     /// <summary>Adds a key on this node and all members; see <see cref="AddEverywhereAsync"/>.</summary>
@@ -169,10 +169,10 @@ public sealed partial class GossipKeys
         RemoveEverywhereAsync(keyOrId, force, cancellationToken);
 
     /// <summary>Executes another member's request to list or change keys. Returns an encoded <see cref="KeyReport"/> with the resulting keys.</summary>
-    internal byte[] Execute(in KeyOrder order, string? obstacle, bool allowsChanges, out string? refusal)
+    internal byte[] Execute(in KeyRequest request, string? problem, bool allowsChanges, out string? refusal)
     {
-        refusal = obstacle;
-        if (order.Action != KeyAction.List && !allowsChanges)
+        refusal = problem;
+        if (request.Action != KeyAction.List && !allowsChanges)
         {
             refusal = "The node does not let other members change its keys: its GossipOptions.AllowKeyChanges is false. Change the keys locally on that node, with GossipNode.Keys.";
         }
@@ -180,8 +180,8 @@ public sealed partial class GossipKeys
         {
             try
             {
-                var (action, fingerprint, key) = order;
-                Change(ring => Changed(ring, action, fingerprint, key));
+                var (action, fingerprint, key) = request;
+                UpdateRing(ring => ApplyAction(ring, action, fingerprint, key));
             }
             catch (GossipKeyException e)
             {
@@ -192,29 +192,29 @@ public sealed partial class GossipKeys
         return KeyReport.Encode(_ring, allowsChanges, refusal);
     }
 
-    private static KeyRing Changed(KeyRing ring, KeyAction action, Bits128 fingerprint, RingKey? key) => (action, Held(ring, fingerprint)) switch
+    private static KeyRing ApplyAction(KeyRing ring, KeyAction action, Bits128 fingerprint, RingKey? key) => (action, FindByFingerprint(ring, fingerprint)) switch
     {
         (KeyAction.Install, _) => ring.With(key!),
         (KeyAction.Use, null) => throw new GossipKeyException("This node does not have the key. Add it first."),
-        (KeyAction.Use, { } held) => ring.WithPrimary(held),
-        (KeyAction.Remove, { } held) when held == ring.Primary => throw new GossipKeyException($"Key {held} is this node's primary key. Make another key the primary one first."),
-        (KeyAction.Remove, { } held) => ring.Without(held),
+        (KeyAction.Use, { } existing) => ring.WithPrimary(existing),
+        (KeyAction.Remove, { } existing) when existing == ring.Primary => throw new GossipKeyException($"Key {existing} is this node's primary key. Make another key the primary one first."),
+        (KeyAction.Remove, { } existing) => ring.Without(existing),
         _ => ring,
     };
 
-    private static RingKey? Held(KeyRing ring, Bits128 fingerprint) =>
-        ring.Find(RingKey.IdOf(fingerprint)) is { } held && held.Fingerprint == fingerprint ? held : null;
+    private static RingKey? FindByFingerprint(KeyRing ring, Bits128 fingerprint) =>
+        ring.Find(RingKey.IdOf(fingerprint)) is { } existing && existing.Fingerprint == fingerprint ? existing : null;
 
-    private static void RefuseFor(MemberKeys[] unready, string problem, Func<MemberKeys, string> why, string remedy)
+    private static void ThrowIfAnyUnready(MemberKeys[] unready, string problem, Func<MemberKeys, string> describeReason, string remedy)
     {
         if (unready.Length > 0)
         {
-            var names = unready.Select(member => $"{member.Member} {(member.Error is null ? why(member) : "did not answer")}");
+            var names = unready.Select(member => $"{member.Member} {(member.Error is null ? describeReason(member) : "did not answer")}");
             throw new GossipKeyChangeException($"{problem}: {string.Join(", ", names)}. {remedy}", unready);
         }
     }
 
-    private static bool Has(MemberKeys member, string fingerprint) => member.Keys.Any(key => key.Fingerprint == fingerprint);
+    private static bool HasKey(MemberKeys member, string fingerprint) => member.Keys.Any(key => key.Fingerprint == fingerprint);
 
     /// <summary>Finds a key in the reports of the members. Some of them may have a key that this node does not have.</summary>
     private static GossipKeyInfo? Find(IReadOnlyList<MemberKeys> members, string keyOrId)
@@ -223,7 +223,7 @@ public sealed partial class GossipKeys
         var known = members.SelectMany(member => member.Keys);
         if (keyOrId.Length != IdLength)
         {
-            var fingerprint = GossipKeyInfo.FingerprintText(RingKey.Parse(keyOrId).Fingerprint);
+            var fingerprint = GossipKeyInfo.FormatFingerprint(RingKey.Parse(keyOrId).Fingerprint);
             return known.FirstOrDefault(key => key.Fingerprint == fingerprint);
         }
 
@@ -231,31 +231,31 @@ public sealed partial class GossipKeys
         return found.Length <= 1 ? found.FirstOrDefault() : throw new GossipKeyException($"Several keys have the id {keyOrId}. Pass the key instead of its id.");
     }
 
-    private IKeyCluster Joined()
+    private IKeyCluster GetCluster()
     {
-        ThrowIfOff();
+        ThrowIfNoKeys();
         return Cluster ?? throw new GossipKeyException("These keys do not belong to a node. Use GossipNode.Keys.");
     }
 
-    private MemberKeys Own(IKeyCluster cluster) => new(cluster.Self, KeyReport.Describe(_ring), null);
+    private MemberKeys GetLocalKeys(IKeyCluster cluster) => new(cluster.Self, KeyReport.Describe(_ring), null);
 
-    private KeyChangeResult WithSelf(KeyChangeResult result) => new([Own(Joined()), .. result.Members.Skip(1)]);
+    private KeyChangeResult WithLocalKeys(KeyChangeResult result) => new([GetLocalKeys(GetCluster()), .. result.Members.Skip(1)]);
 
     private async Task<MemberKeys[]> ListCoreAsync(CancellationToken cancellationToken) =>
-        [.. (await OrderAsync(Joined(), new KeyOrder(KeyAction.List, default), cancellationToken).ConfigureAwait(false)).Members];
+        [.. (await SendToAllMembersAsync(GetCluster(), new KeyRequest(KeyAction.List, default), cancellationToken).ConfigureAwait(false)).Members];
 
-    private async Task<KeyChangeResult> OrderAsync(IKeyCluster cluster, KeyOrder order, CancellationToken cancellationToken)
+    private async Task<KeyChangeResult> SendToAllMembersAsync(IKeyCluster cluster, KeyRequest request, CancellationToken cancellationToken)
     {
         var others = cluster.Members;
         var answers = new MemberKeys[others.Count];
-        await Parallel.ForAsync(0, others.Count, new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellationToken }, async (index, token) =>
+        await Parallel.ForAsync(0, others.Count, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken }, async (index, token) =>
         {
             var member = others[index];
-            var (report, error) = await cluster.AskAsync(member, order, token).ConfigureAwait(false);
+            var (report, error) = await cluster.SendRequestAsync(member, request, token).ConfigureAwait(false);
             answers[index] = report is null
                 ? new MemberKeys(member, [], error)
                 : new MemberKeys(member, report.Keys, report.Refusal is null ? null : new GossipKeyException($"{member} refused: {report.Refusal}")) { AllowsChanges = report.AllowsChanges };
         }).ConfigureAwait(false);
-        return new KeyChangeResult([Own(cluster), .. answers]);
+        return new KeyChangeResult([GetLocalKeys(cluster), .. answers]);
     }
 }

@@ -65,9 +65,9 @@ public sealed partial class GossipKeys
     /// <exception cref="GossipKeyException">This platform does not support the cipher.</exception>
     public static string Generate(GossipCipher cipher)
     {
-        if (SealCipher.FindProblem(cipher) is { } obstacle)
+        if (SealCipher.FindProblem(cipher) is { } problem)
         {
-            throw new GossipKeyException(obstacle);
+            throw new GossipKeyException(problem);
         }
 
         Span<byte> bytes = stackalloc byte[RingKey.Size];
@@ -106,7 +106,7 @@ public sealed partial class GossipKeys
     {
         ArgumentNullException.ThrowIfNull(key);
         var added = RingKey.Parse(key);
-        Change(ring => ring.With(added));
+        UpdateRing(ring => ring.With(added));
         return added.ToString();
     }
 
@@ -118,7 +118,7 @@ public sealed partial class GossipKeys
     /// </exception>
     /// <exception cref="ArgumentNullException"><paramref name="keyOrId"/> is null.</exception>
     public void Use(string keyOrId) =>
-        Change(ring => ring.WithPrimary(Find(ring, keyOrId) ?? throw new GossipKeyException("This node does not have the key. Add it first, on every node.")));
+        UpdateRing(ring => ring.WithPrimary(Find(ring, keyOrId) ?? throw new GossipKeyException("This node does not have the key. Add it first, on every node.")));
 
     /// <summary>Removes a key from this node, which then drops packets that are encrypted with the key.</summary>
     /// <param name="keyOrId">The key or its id.</param>
@@ -131,7 +131,7 @@ public sealed partial class GossipKeys
     public bool Remove(string keyOrId)
     {
         var removed = false;
-        Change(ring =>
+        UpdateRing(ring =>
         {
             var key = Find(ring, keyOrId);
             removed = key is not null;
@@ -159,16 +159,16 @@ public sealed partial class GossipKeys
         return ring.Find(key.Id) is { } known && known.Fingerprint == key.Fingerprint ? known : null;
     }
 
-    private void Change(Func<KeyRing, KeyRing> change)
+    private void UpdateRing(Func<KeyRing, KeyRing> change)
     {
         lock (_gate)
         {
-            ThrowIfOff();
+            ThrowIfNoKeys();
             _ring = change(_ring);
         }
     }
 
-    private void ThrowIfOff()
+    private void ThrowIfNoKeys()
     {
         if (_ring.Primary is null)
         {

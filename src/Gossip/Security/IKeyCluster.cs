@@ -9,5 +9,5 @@ internal interface IKeyCluster
     IReadOnlyList<NodeInstance> Members { get; }
 
     /// <summary>Asks one member to list or change its keys. Returns the member's report, or an error if no report arrived.</summary>
-    Task<(KeyReport? Report, GossipException? Error)> AskAsync(NodeInstance member, KeyOrder order, CancellationToken cancellationToken);
+    Task<(KeyReport? Report, GossipException? Error)> SendRequestAsync(NodeInstance member, KeyRequest request, CancellationToken cancellationToken);
 }

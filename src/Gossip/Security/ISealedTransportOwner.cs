@@ -20,5 +20,5 @@ internal interface ISealedTransportOwner
     /// Called when a peer refuses this node's packets, although this node has decrypted the peer's packets on the same connection. The peer has missed a key
     /// change.
     /// </summary>
-    void OnNotUnderstood(in NodeEndpoint from, byte keyId);
+    void OnRefusedByPeer(in NodeEndpoint from, byte keyId);
 }

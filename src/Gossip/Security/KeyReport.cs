@@ -4,12 +4,12 @@ using Gossip.Wire;
 namespace Gossip.Security;
 
 /// <summary>
-/// The reply to a <see cref="KeyOrder"/>. It lists the keys that the member has afterwards, and gives the reason if the member refused the request.
+/// The reply to a <see cref="KeyRequest"/>. It lists the keys that the member has afterwards, and gives the reason if the member refused the request.
 /// </summary>
 internal sealed record KeyReport(IReadOnlyList<GossipKeyInfo> Keys, bool AllowsChanges, string? Refusal)
 {
     private const int RefusalField = 1;
-    private const int AllowsField = 2;
+    private const int AllowsChangesField = 2;
     private const int EntryField = 3;
     private const int FingerprintField = 1;
     private const int CipherField = 2;
@@ -23,11 +23,11 @@ internal sealed record KeyReport(IReadOnlyList<GossipKeyInfo> Keys, bool AllowsC
                 writer.Text(RefusalField, report.Refusal);
             }
 
-            writer.Flag(AllowsField, report.Allows);
+            writer.Flag(AllowsChangesField, report.Allows);
             foreach (var key in report.Ring.Keys)
             {
                 var mark = writer.Begin(EntryField);
-                KeyOrder.WriteFingerprint(ref writer, FingerprintField, key.Fingerprint);
+                KeyRequest.WriteFingerprint(ref writer, FingerprintField, key.Fingerprint);
                 writer.Number(CipherField, (int)key.Cipher);
                 writer.End(mark);
             }
@@ -36,7 +36,7 @@ internal sealed record KeyReport(IReadOnlyList<GossipKeyInfo> Keys, bool AllowsC
     /// <summary>Reads a report from untrusted bytes. Returns null when they are malformed.</summary>
     public static KeyReport? Read(ReadOnlySpan<byte> source)
     {
-        var allows = false;
+        var allowsChanges = false;
         string refusal = "";
         List<GossipKeyInfo> keys = [];
         var reader = new WireReader(source);
@@ -47,8 +47,8 @@ internal sealed record KeyReport(IReadOnlyList<GossipKeyInfo> Keys, bool AllowsC
                 case RefusalField:
                     reader.Read(ref refusal, MaxRefusalBytes);
                     break;
-                case AllowsField:
-                    reader.Read(ref allows);
+                case AllowsChangesField:
+                    reader.Read(ref allowsChanges);
                     break;
                 case EntryField:
                     if (keys.Count == KeyRing.MaxKeys || ReadEntry(reader.Bytes, isPrimary: keys.Count == 0) is not { } key)
@@ -61,7 +61,7 @@ internal sealed record KeyReport(IReadOnlyList<GossipKeyInfo> Keys, bool AllowsC
             }
         }
 
-        return reader.Malformed ? null : new KeyReport(keys, allows, refusal.Length == 0 ? null : UntrustedText.Clean(refusal));
+        return reader.Malformed ? null : new KeyReport(keys, allowsChanges, refusal.Length == 0 ? null : UntrustedText.Clean(refusal));
     }
 
     public static IReadOnlyList<GossipKeyInfo> Describe(KeyRing ring) =>

@@ -17,7 +17,7 @@ internal static class KeyText
     /// <summary>
     /// The white space and quotation marks that are trimmed from a key, because values from files and environment variables often include them.
     /// </summary>
-    private const string Surroundings = " \t\r\n\"'";
+    private const string TrimChars = " \t\r\n\"'";
     private static readonly SearchValues<char> HexadecimalDigits = SearchValues.Create("0123456789abcdefABCDEF");
 
     /// <summary>
@@ -32,28 +32,28 @@ internal static class KeyText
     /// <exception cref="GossipKeyException">The text is malformed, or the platform does not support the cipher. The message never contains the key.</exception>
     public static RingKey Parse(string? text)
     {
-        var digits = text.AsSpan().Trim(Surroundings);
-        if (digits.IsEmpty)
+        var encoded = text.AsSpan().Trim(TrimChars);
+        if (encoded.IsEmpty)
         {
             throw new GossipKeyException("A key is empty, but needs 16, 24 or 32 bytes. If it comes from a variable or a file, check that the variable is set or the file has content.");
         }
 
         var cipher = GossipCipher.Aes256Gcm;
-        if (digits.IndexOf(Separator) is >= 0 and var end)
+        if (encoded.IndexOf(Separator) is >= 0 and var end)
         {
-            cipher = ReadCipher(digits[..end].Trim());
-            digits = digits[(end + 1)..].Trim();
+            cipher = ReadCipher(encoded[..end].Trim());
+            encoded = encoded[(end + 1)..].Trim();
         }
 
-        if (SealCipher.FindProblem(cipher) is { } obstacle)
+        if (SealCipher.FindProblem(cipher) is { } problem)
         {
-            throw new GossipKeyException(obstacle);
+            throw new GossipKeyException(problem);
         }
 
         Span<byte> bytes = stackalloc byte[RingKey.Size];
         try
         {
-            return TryDecode(digits, bytes, out var size)
+            return TryDecode(encoded, bytes, out var size)
                 ? new RingKey(bytes[..size], cipher)
                 : throw new GossipKeyException(
                     "A key is malformed. It must have 16, 24 or 32 bytes, in base64 (24, 32 or 44 characters) or hexadecimal (32, 48 or 64 digits). Generate one with GossipKeys.Generate() or 'openssl rand -base64 32'.");
@@ -84,7 +84,7 @@ internal static class KeyText
 
         padded.Fill('=');
         text.CopyTo(padded);
-        var isKey = Convert.TryFromBase64Chars(padded[..((text.Length + 3) / 4 * 4)], bytes, out size) && RingKey.IsSize(size);
+        var isKey = Convert.TryFromBase64Chars(padded[..((text.Length + 3) / 4 * 4)], bytes, out size) && RingKey.IsValidSize(size);
         padded.Clear();
         return isKey;
     }
@@ -95,12 +95,12 @@ internal static class KeyText
     /// </summary>
     private static bool TryDecode(ReadOnlySpan<char> text, Span<byte> bytes, out int size)
     {
-        if (RingKey.IsSize(text.Length / DigitsPerByte) && text.Length % DigitsPerByte == 0
+        if (RingKey.IsValidSize(text.Length / DigitsPerByte) && text.Length % DigitsPerByte == 0
             && Convert.FromHexString(text, bytes, out _, out size) == OperationStatus.Done)
         {
             return true;
         }
 
-        return Convert.TryFromBase64Chars(text, bytes, out size) ? RingKey.IsSize(size) : TryDecodeUnpadded(text, bytes, out size);
+        return Convert.TryFromBase64Chars(text, bytes, out size) ? RingKey.IsValidSize(size) : TryDecodeUnpadded(text, bytes, out size);
     }
 }

@@ -72,9 +72,9 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
             return SealVerdict.BadTag;
         }
 
-        var id = new SealSessionId(key.Fingerprint, header.Sender, SealFormat.Boot(packet));
+        var id = new SealSessionId(key.Fingerprint, header.Sender, SealFormat.ReadBootNumber(packet));
         var verdict = _sessions.Find(id)?.Open(scope, path, key, packet, destination) ?? SealVerdict.Evicted;
-        return verdict == SealVerdict.Evicted ? OpenFirst(key, id, packet, destination) : verdict;
+        return verdict == SealVerdict.Evicted ? OpenWithoutSession(key, id, packet, destination) : verdict;
     }
 
     public void Dispose() => _sessions.Dispose();
@@ -83,9 +83,9 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
     /// Opens a packet from a sender that has no session yet. The session is created only after the packet is authenticated, which proves that the sender has
     /// the key.
     /// </summary>
-    private SealVerdict OpenFirst(RingKey key, in SealSessionId id, ReadOnlySpan<byte> packet, Span<byte> destination)
+    private SealVerdict OpenWithoutSession(RingKey key, in SealSessionId id, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
-        var cipher = scope.Derive(key, path, id.Sender, id.Boot);
+        var cipher = scope.Derive(key, path, id.Sender, id.BootNumber);
         if (!cipher.TryOpen(scope, packet, destination))
         {
             cipher.Dispose();
@@ -93,6 +93,6 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
         }
 
         var session = new SealSession(id, cipher, path == SealPath.Datagram ? DatagramWindow : StreamWindow);
-        return _sessions.Keep(session).Mark(packet);
+        return _sessions.GetOrAdd(session).Mark(packet);
     }
 }

@@ -8,11 +8,11 @@ namespace Gossip.Security;
 /// even when the key changes or the node rejoins with a new generation. A sealer therefore never uses a nonce twice.
 /// </summary>
 /// <remarks>One lock is enough: sealing takes 1.5 µs for a small packet, and runs at 5 GB/s for large frames.</remarks>
-internal sealed class PacketSealer(SealScope scope, SealPath path, uint boot) : IDisposable
+internal sealed class PacketSealer(SealScope scope, SealPath path, uint bootNumber) : IDisposable
 {
     private readonly Lock _gate = new(); // a cipher is not thread-safe
     private ulong _counter;
-    private (Bits128 Key, NodeInstance Sender) _owner;
+    private (Bits128 Key, NodeInstance Sender) _cipherIdentity;
     private SealCipher? _cipher;
 
     /// <summary>
@@ -26,13 +26,13 @@ internal sealed class PacketSealer(SealScope scope, SealPath path, uint boot) : 
         packet[..PacketHeader.Size].CopyTo(sealedPacket);
         PacketHeader.WriteKeyId(sealedPacket, key.Id);
 
-        Span<byte> associated = stackalloc byte[scope.AssociatedSize];
-        scope.WriteAssociated(sealedPacket, associated);
+        Span<byte> associated = stackalloc byte[scope.AssociatedDataSize];
+        scope.WriteAssociatedData(sealedPacket, associated);
         var nonce = sealedPacket.Slice(PacketHeader.Size, SealFormat.NonceSize);
         var ciphertext = sealedPacket[(PacketHeader.Size + SealFormat.NonceSize)..^SealFormat.TagSize];
         lock (_gate)
         {
-            SealFormat.WriteNonce(nonce, boot, ++_counter);
+            SealFormat.WriteNonce(nonce, bootNumber, ++_counter);
             CipherFor(key, PacketHeader.ReadSender(packet)).Encrypt(nonce, packet[PacketHeader.Size..], ciphertext, sealedPacket[^SealFormat.TagSize..], associated);
         }
 
@@ -43,7 +43,7 @@ internal sealed class PacketSealer(SealScope scope, SealPath path, uint boot) : 
     /// Decrypts one of this sealer's own packets that could not be sent, so that the upper layer can be told which packet was lost. Returns false if the
     /// packet's key has since been removed.
     /// </summary>
-    public bool TryReopen(KeyRing ring, ReadOnlySpan<byte> packet, Span<byte> destination)
+    public bool TryOpenOwnPacket(KeyRing ring, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         if (ring.Find(PacketHeader.ReadKeyId(packet)) is not { } key)
         {
@@ -67,12 +67,12 @@ internal sealed class PacketSealer(SealScope scope, SealPath path, uint boot) : 
 
     private SealCipher CipherFor(RingKey key, in NodeInstance sender)
     {
-        var owner = (key.Fingerprint, sender);
-        if (_cipher is null || _owner != owner)
+        var identity = (key.Fingerprint, sender);
+        if (_cipher is null || _cipherIdentity != identity)
         {
             _cipher?.Dispose();
-            _cipher = scope.Derive(key, path, sender, boot);
-            _owner = owner;
+            _cipher = scope.Derive(key, path, sender, bootNumber);
+            _cipherIdentity = identity;
         }
 
         return _cipher;

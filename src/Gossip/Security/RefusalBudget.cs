@@ -10,20 +10,20 @@ internal sealed class RefusalBudget(TimeProvider time)
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private long _began = time.GetTimestamp();
-    private int _taken;
+    private long _periodStart = time.GetTimestamp();
+    private int _attemptCount;
 
-    public bool TryTake()
+    public bool TryAcquire()
     {
         lock (_gate)
         {
-            if (time.GetElapsedTime(_began) >= Period)
+            if (time.GetElapsedTime(_periodStart) >= Period)
             {
-                _began = time.GetTimestamp();
-                _taken = 0;
+                _periodStart = time.GetTimestamp();
+                _attemptCount = 0;
             }
 
-            return _taken++ < MaxPerPeriod;
+            return _attemptCount++ < MaxPerPeriod;
         }
     }
 }

@@ -42,8 +42,8 @@ internal sealed class ReplayWindow
 
     private void Slide(ulong counter)
     {
-        var entered = Math.Min((counter / WordBits) - (_highest / WordBits), (ulong)_words.Length);
-        for (var i = 0UL; i < entered; i++)
+        var wordsToClear = Math.Min((counter / WordBits) - (_highest / WordBits), (ulong)_words.Length);
+        for (var i = 0UL; i < wordsToClear; i++)
         {
             _words[Index(counter - (i * WordBits))] = 0;
         }

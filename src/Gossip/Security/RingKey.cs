@@ -16,7 +16,7 @@ internal sealed class RingKey
 
     public RingKey(ReadOnlySpan<byte> bytes, GossipCipher cipher = GossipCipher.Aes256Gcm)
     {
-        if (!IsSize(bytes.Length))
+        if (!IsValidSize(bytes.Length))
         {
             throw new ArgumentOutOfRangeException(nameof(bytes), bytes.Length, "A key has 16, 24 or 32 bytes.");
         }
@@ -46,7 +46,7 @@ internal sealed class RingKey
     /// Whether a size in bytes is valid for a key. The valid sizes are those of AES. Packets are always encrypted with 32-byte keys that are derived from
     /// this key.
     /// </summary>
-    public static bool IsSize(int size) => size is 16 or 24 or Size;
+    public static bool IsValidSize(int size) => size is 16 or 24 or Size;
 
     /// <summary>Gets a key's id, which is the first nonzero byte of its fingerprint.</summary>
     public static byte IdOf(Bits128 fingerprint)
@@ -58,14 +58,14 @@ internal sealed class RingKey
     }
 
     /// <summary>Formats an id for users: two hexadecimal digits.</summary>
-    public static string IdText(byte id) => id.ToString("x2", CultureInfo.InvariantCulture);
+    public static string FormatId(byte id) => id.ToString("x2", CultureInfo.InvariantCulture);
 
     /// <summary>Reads a key in the format of <see cref="KeyText"/>.</summary>
     /// <exception cref="GossipKeyException">The text is malformed, or the platform does not support the cipher. The message never contains the key.</exception>
     public static RingKey Parse(string? text) => KeyText.Parse(text);
 
     /// <summary>Returns the id only, so that a key never gets into a log.</summary>
-    public override string ToString() => IdText(Id);
+    public override string ToString() => FormatId(Id);
 
     /// <summary>Hashes the cipher's label together with the key bytes, so that the same bytes with different ciphers are different keys.</summary>
     private void Hash(Span<byte> hash)

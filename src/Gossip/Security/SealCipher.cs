@@ -38,8 +38,8 @@ internal abstract class SealCipher : IDisposable
     /// </summary>
     public bool TryOpen(SealScope scope, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
-        Span<byte> associated = stackalloc byte[scope.AssociatedSize];
-        scope.WriteAssociated(packet, associated);
+        Span<byte> associated = stackalloc byte[scope.AssociatedDataSize];
+        scope.WriteAssociatedData(packet, associated);
         var ciphertext = SealFormat.Ciphertext(packet);
         try
         {

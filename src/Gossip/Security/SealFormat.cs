@@ -21,7 +21,7 @@ internal enum SealPath : byte
 /// </summary>
 internal static class SealFormat
 {
-    public const int NonceSize = BootSize + sizeof(ulong);
+    public const int NonceSize = BootNumberSize + sizeof(ulong);
     public const int TagSize = 16;
 
     /// <summary>The number of bytes that sealing adds to a packet.</summary>
@@ -30,27 +30,27 @@ internal static class SealFormat
     /// <summary>The size of the shortest sealed packet, which has no body.</summary>
     public const int MinSize = PacketHeader.Size + Overhead;
 
-    public const int BootSize = sizeof(uint);
+    public const int BootNumberSize = sizeof(uint);
 
     /// <summary>Generates a boot number. It distinguishes this process from any other process with the same node id and generation.</summary>
-    public static uint NewBoot()
+    public static uint NewBootNumber()
     {
-        Span<byte> bytes = stackalloc byte[BootSize];
+        Span<byte> bytes = stackalloc byte[BootNumberSize];
         RandomNumberGenerator.Fill(bytes);
         return BinaryPrimitives.ReadUInt32BigEndian(bytes);
     }
 
-    public static void WriteNonce(Span<byte> nonce, uint boot, ulong counter)
+    public static void WriteNonce(Span<byte> nonce, uint bootNumber, ulong counter)
     {
-        BinaryPrimitives.WriteUInt32BigEndian(nonce, boot);
-        BinaryPrimitives.WriteUInt64BigEndian(nonce[BootSize..], counter);
+        BinaryPrimitives.WriteUInt32BigEndian(nonce, bootNumber);
+        BinaryPrimitives.WriteUInt64BigEndian(nonce[BootNumberSize..], counter);
     }
 
     public static ReadOnlySpan<byte> Nonce(ReadOnlySpan<byte> packet) => packet.Slice(PacketHeader.Size, NonceSize);
 
-    public static uint Boot(ReadOnlySpan<byte> packet) => BinaryPrimitives.ReadUInt32BigEndian(packet[PacketHeader.Size..]);
+    public static uint ReadBootNumber(ReadOnlySpan<byte> packet) => BinaryPrimitives.ReadUInt32BigEndian(packet[PacketHeader.Size..]);
 
-    public static ulong Counter(ReadOnlySpan<byte> packet) => BinaryPrimitives.ReadUInt64BigEndian(packet[(PacketHeader.Size + BootSize)..]);
+    public static ulong Counter(ReadOnlySpan<byte> packet) => BinaryPrimitives.ReadUInt64BigEndian(packet[(PacketHeader.Size + BootNumberSize)..]);
 
     public static ReadOnlySpan<byte> Ciphertext(ReadOnlySpan<byte> packet) => packet[(PacketHeader.Size + NonceSize)..^TagSize];
 

@@ -23,12 +23,12 @@ internal sealed class SealScope
     }
 
     /// <summary>The size of the associated data in bytes. The cluster name and the service id are short, so callers allocate the data on the stack.</summary>
-    public int AssociatedSize => PacketHeader.Size + _names.Length;
+    public int AssociatedDataSize => PacketHeader.Size + _names.Length;
 
     /// <summary>
     /// Writes the data that a packet's authentication tag covers in addition to the body. That is the header as sent, the cluster name and the service id.
     /// </summary>
-    public void WriteAssociated(ReadOnlySpan<byte> packet, Span<byte> destination)
+    public void WriteAssociatedData(ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         packet[..PacketHeader.Size].CopyTo(destination);
         _names.CopyTo(destination[PacketHeader.Size..]);
@@ -39,10 +39,10 @@ internal sealed class SealScope
     /// node, generation, boot number (a random number per start) and path gets its own key. A simple counter therefore gives unique nonces, without any
     /// coordination between nodes.
     /// </summary>
-    public SealCipher Derive(RingKey key, SealPath path, in NodeInstance sender, uint boot)
+    public SealCipher Derive(RingKey key, SealPath path, in NodeInstance sender, uint bootNumber)
     {
         var label = Label(key.Cipher);
-        Span<byte> info = stackalloc byte[MaxLabelSize + sizeof(SealPath) + NodeId.Size + sizeof(ulong) + SealFormat.BootSize];
+        Span<byte> info = stackalloc byte[MaxLabelSize + sizeof(SealPath) + NodeId.Size + sizeof(ulong) + SealFormat.BootNumberSize];
         info = info[..^(MaxLabelSize - label.Length)];
         label.CopyTo(info);
         var rest = info[label.Length..];
@@ -51,7 +51,7 @@ internal sealed class SealScope
         sender.Id.Write(rest);
         rest = rest[NodeId.Size..];
         BinaryPrimitives.WriteUInt64BigEndian(rest, sender.Generation);
-        BinaryPrimitives.WriteUInt32BigEndian(rest[sizeof(ulong)..], boot);
+        BinaryPrimitives.WriteUInt32BigEndian(rest[sizeof(ulong)..], bootNumber);
 
         Span<byte> derived = stackalloc byte[SealCipher.KeySize];
         HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Bytes, derived, _salt, info);

@@ -6,7 +6,7 @@ namespace Gossip.Security;
 /// Identifies a session by the key's fingerprint, the sender, and the random boot number that the sender chose when it started. If a key is removed and added
 /// again, its sessions keep their replay windows.
 /// </summary>
-internal readonly record struct SealSessionId(Bits128 Key, NodeInstance Sender, uint Boot);
+internal readonly record struct SealSessionId(Bits128 KeyFingerprint, NodeInstance Sender, uint BootNumber);
 
 /// <summary>
 /// The receiver's state for one authenticated sender: the derived cipher and the replay window. Each key has a separate window. That is safe, because a
@@ -42,7 +42,7 @@ internal sealed class SealSession(SealSessionId id, SealCipher cipher, int windo
                 return SealVerdict.Evicted;
             }
 
-            _cipher ??= scope.Derive(key, path, id.Sender, id.Boot);
+            _cipher ??= scope.Derive(key, path, id.Sender, id.BootNumber);
             return _cipher.TryOpen(scope, packet, destination) ? MarkLocked(packet) : SealVerdict.BadTag;
         }
     }

@@ -8,7 +8,7 @@ internal sealed class SealSessions(int capacity) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<SealSessionId, LinkedListNode<SealSession>> _byId = [];
-    private readonly LinkedList<SealSession> _byUse = new(); // the most recently used first
+    private readonly LinkedList<SealSession> _lruList = new(); // the most recently used first
 
     public int Count
     {
@@ -28,7 +28,7 @@ internal sealed class SealSessions(int capacity) : IDisposable
         {
             lock (_gate)
             {
-                return _byUse.Count(session => session.HasCipher);
+                return _lruList.Count(session => session.HasCipher);
             }
         }
     }
@@ -42,10 +42,10 @@ internal sealed class SealSessions(int capacity) : IDisposable
                 return null;
             }
 
-            if (node != _byUse.First)
+            if (node != _lruList.First)
             {
-                _byUse.Remove(node);
-                _byUse.AddFirst(node);
+                _lruList.Remove(node);
+                _lruList.AddFirst(node);
             }
 
             return node.Value;
@@ -56,31 +56,31 @@ internal sealed class SealSessions(int capacity) : IDisposable
     /// Adds a session and returns it. If another thread has already added a session with the same id, returns that session instead. Keeping both would give
     /// the sender two replay windows, and let a replay through.
     /// </summary>
-    public SealSession Keep(SealSession candidate)
+    public SealSession GetOrAdd(SealSession candidate)
     {
-        SealSession? surplus = null;
+        SealSession? toDispose = null;
         var kept = candidate;
         lock (_gate)
         {
             if (_byId.TryGetValue(candidate.Id, out var known))
             {
                 kept = known.Value;
-                surplus = candidate;
+                toDispose = candidate;
             }
             else
             {
                 if (_byId.Count == capacity)
                 {
-                    surplus = _byUse.Last!.Value;
-                    _byUse.RemoveLast();
-                    _byId.Remove(surplus.Id);
+                    toDispose = _lruList.Last!.Value;
+                    _lruList.RemoveLast();
+                    _byId.Remove(toDispose.Id);
                 }
 
-                _byId.Add(candidate.Id, _byUse.AddFirst(candidate));
+                _byId.Add(candidate.Id, _lruList.AddFirst(candidate));
             }
         }
 
-        surplus?.Dispose();
+        toDispose?.Dispose();
         return kept;
     }
 
@@ -89,9 +89,9 @@ internal sealed class SealSessions(int capacity) : IDisposable
     {
         lock (_gate)
         {
-            foreach (var session in _byUse)
+            foreach (var session in _lruList)
             {
-                if (!ring.Contains(session.Id.Key))
+                if (!ring.Contains(session.Id.KeyFingerprint))
                 {
                     session.DropCipher();
                 }
@@ -103,12 +103,12 @@ internal sealed class SealSessions(int capacity) : IDisposable
     {
         lock (_gate)
         {
-            foreach (var session in _byUse)
+            foreach (var session in _lruList)
             {
                 session.Dispose();
             }
 
-            _byUse.Clear();
+            _lruList.Clear();
             _byId.Clear();
         }
     }

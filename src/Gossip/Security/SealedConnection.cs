@@ -6,7 +6,7 @@ namespace Gossip.Security;
 /// <summary>A connection that seals (encrypts and authenticates) the frames that it sends.</summary>
 internal sealed class SealedConnection(SealedTransport owner, ITransportConnection inner) : ITransportConnection
 {
-    private bool _trusted;
+    private bool _isTrusted;
 
     public ITransportConnection Inner => inner;
 
@@ -14,10 +14,10 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
     /// Whether the connection has ever delivered a frame that this node could read. If so, the peer belongs to the cluster, and later frames that cannot be
     /// decrypted do not close the connection.
     /// </summary>
-    public bool Trusted
+    public bool IsTrusted
     {
-        get => Volatile.Read(ref _trusted);
-        set => Volatile.Write(ref _trusted, value);
+        get => Volatile.Read(ref _isTrusted);
+        set => Volatile.Write(ref _isTrusted, value);
     }
 
     public long Id => inner.Id;
@@ -32,7 +32,7 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public bool TrySendBulk(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendBulk(packet));
 
-    public bool TryHold(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TryHold(packet));
+    public bool TrySendWithoutFlush(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendWithoutFlush(packet));
 
     public void Flush() => inner.Flush();
 

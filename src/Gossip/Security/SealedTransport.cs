@@ -16,10 +16,10 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     private readonly GossipKeys _keys;
     private readonly ISealedTransportOwner _owner;
     private readonly RefusalBudget _refusals;
-    private readonly PacketSealer _datagramLane;
-    private readonly PacketSealer _streamLane;
-    private readonly PacketOpener _datagrams;
-    private readonly PacketOpener _streams;
+    private readonly PacketSealer _datagramSealer;
+    private readonly PacketSealer _streamSealer;
+    private readonly PacketOpener _datagramOpener;
+    private readonly PacketOpener _streamOpener;
     private readonly ConcurrentDictionary<long, SealedConnection> _connections = new();
     private ITransportSink? _sink;
 
@@ -29,11 +29,11 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         _keys = keys;
         _owner = owner;
         _refusals = new RefusalBudget(time);
-        var boot = SealFormat.NewBoot();
-        _datagramLane = new PacketSealer(scope, SealPath.Datagram, boot);
-        _streamLane = new PacketSealer(scope, SealPath.Stream, boot);
-        _datagrams = new PacketOpener(scope, SealPath.Datagram, capacity.Datagram);
-        _streams = new PacketOpener(scope, SealPath.Stream, capacity.Stream);
+        var bootNumber = SealFormat.NewBootNumber();
+        _datagramSealer = new PacketSealer(scope, SealPath.Datagram, bootNumber);
+        _streamSealer = new PacketSealer(scope, SealPath.Stream, bootNumber);
+        _datagramOpener = new PacketOpener(scope, SealPath.Datagram, capacity.Datagram);
+        _streamOpener = new PacketOpener(scope, SealPath.Stream, capacity.Stream);
     }
 
     public SealCounters Counters { get; } = new();
@@ -60,7 +60,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var buffer = RentSealed(packet);
         try
         {
-            return _inner.TrySendDatagram(to, Seal(DatagramLaneTo(to), key, packet, buffer).Span);
+            return _inner.TrySendDatagram(to, Seal(GetDatagramSealer(to), key, packet, buffer).Span);
         }
         finally
         {
@@ -82,7 +82,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
             for (var start = 0; start < packets.Length; start += size)
             {
                 Counters.Sealed.Add();
-                length += DatagramLaneTo(to).Seal(key, packets[start..Math.Min(start + size, packets.Length)], buffer.AsSpan(length));
+                length += GetDatagramSealer(to).Seal(key, packets[start..Math.Min(start + size, packets.Length)], buffer.AsSpan(length));
             }
 
             return _inner.TrySendDatagrams(to, buffer.AsSpan(0, length), size + SealFormat.Overhead);
@@ -93,9 +93,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
     }
 
-    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet, held: false);
+    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet, deferFlush: false);
 
-    public bool TryHoldFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet, held: true);
+    public bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet, deferFlush: true);
 
     public void Flush(in NodeEndpoint to) => _inner.Flush(to);
 
@@ -110,7 +110,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var buffer = RentSealed(packet.Span);
         try
         {
-            await _inner.SendFrameAsync(to, Seal(_streamLane, key, packet.Span, buffer), cancellationToken).ConfigureAwait(false);
+            await _inner.SendFrameAsync(to, Seal(_streamSealer, key, packet.Span, buffer), cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -129,7 +129,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var buffer = RentSealed(packet);
         try
         {
-            return send(connection, Seal(_streamLane, key, packet, buffer).Span);
+            return send(connection, Seal(_streamSealer, key, packet, buffer).Span);
         }
         finally
         {
@@ -162,7 +162,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
 
         var ring = _keys.Ring;
-        if (IsPlain(ring, header))
+        if (IsAcceptedPlaintext(ring, header))
         {
             Sink.OnDatagram(from, packet);
             return;
@@ -171,7 +171,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
         try
         {
-            var verdict = Open(_datagrams, ring, header, packet, buffer);
+            var verdict = Open(_datagramOpener, ring, header, packet, buffer);
             if (verdict == SealVerdict.Opened)
             {
                 Sink.OnDatagram(from, buffer.AsSpan(0, packet.Length - SealFormat.Overhead));
@@ -198,9 +198,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink
 
         if (header.Kind == PacketKind.Refusal)
         {
-            if (sealedConnection.Trusted && _keys.Ring.Primary is { } primary)
+            if (sealedConnection.IsTrusted && _keys.Ring.Primary is { } primary)
             {
-                _owner.OnNotUnderstood(sealedConnection.RemoteEndpoint, primary.Id);
+                _owner.OnRefusedByPeer(sealedConnection.RemoteEndpoint, primary.Id);
             }
 
             if (!TryReportMismatch(sealedConnection))
@@ -212,9 +212,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
 
         var ring = _keys.Ring;
-        if (IsPlain(ring, header))
+        if (IsAcceptedPlaintext(ring, header))
         {
-            sealedConnection.Trusted = true;
+            sealedConnection.IsTrusted = true;
             await Sink.OnFrameAsync(sealedConnection, packet, cancellationToken).ConfigureAwait(false);
             return;
         }
@@ -222,10 +222,10 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
         try
         {
-            var verdict = Open(_streams, ring, header, packet.Span, buffer);
+            var verdict = Open(_streamOpener, ring, header, packet.Span, buffer);
             if (verdict == SealVerdict.Opened)
             {
-                sealedConnection.Trusted = true;
+                sealedConnection.IsTrusted = true;
                 await Sink.OnFrameAsync(sealedConnection, buffer.AsMemory(0, packet.Length - SealFormat.Overhead), cancellationToken).ConfigureAwait(false);
             }
             else
@@ -268,7 +268,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         try
         {
             var size = packet.Length - SealFormat.Overhead;
-            if (!_streamLane.TryReopen(_keys.Ring, packet, buffer))
+            if (!_streamSealer.TryOpenOwnPacket(_keys.Ring, packet, buffer))
             {
                 // The key has since been removed. The header alone still tells the layers above which kind of packet was lost.
                 size = PacketHeader.Size;
@@ -284,11 +284,11 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
     }
 
-    public void OnRoom(ITransportConnection connection) => Sink.OnRoom(Wrap(connection));
+    public void OnSendSpaceAvailable(ITransportConnection connection) => Sink.OnSendSpaceAvailable(Wrap(connection));
 
-    public TimeSpan ReceiveTimeout(TimeSpan longest) => Sink.ReceiveTimeout(longest);
+    public TimeSpan GetReceiveTimeout(TimeSpan longest) => Sink.GetReceiveTimeout(longest);
 
-    public void OnQuiet() => Sink.OnQuiet();
+    public void OnReceiveTimeout() => Sink.OnReceiveTimeout();
 
     public void OnDatagramSendFailed(in NodeEndpoint to, Exception error) => Sink.OnDatagramSendFailed(to, error);
 
@@ -299,13 +299,13 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     public async ValueTask DisposeAsync()
     {
         await _inner.DisposeAsync().ConfigureAwait(false);
-        _datagramLane.Dispose();
-        _streamLane.Dispose();
-        _datagrams.Dispose();
-        _streams.Dispose();
+        _datagramSealer.Dispose();
+        _streamSealer.Dispose();
+        _datagramOpener.Dispose();
+        _streamOpener.Dispose();
     }
 
-    private static bool IsPlain(KeyRing ring, in PacketHeader header) => ring.Primary is null && header.KeyId == 0;
+    private static bool IsAcceptedPlaintext(KeyRing ring, in PacketHeader header) => ring.Primary is null && header.KeyId == 0;
 
     private static byte[] RentSealed(ReadOnlySpan<byte> packet) => ArrayPool<byte>.Shared.Rent(packet.Length + SealFormat.Overhead);
 
@@ -314,12 +314,12 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     /// <summary>
     /// Gets the sealer for datagrams. If either node has no UDP address, datagrams are sent as frames, and the receiver opens them as frames.
     /// </summary>
-    private PacketSealer DatagramLaneTo(in NodeEndpoint to) => StreamOnly || !to.HasSocket ? _streamLane : _datagramLane;
+    private PacketSealer GetDatagramSealer(in NodeEndpoint to) => StreamOnly || !to.HasSocket ? _streamSealer : _datagramSealer;
 
-    private ReadOnlyMemory<byte> Seal(PacketSealer lane, RingKey key, ReadOnlySpan<byte> packet, byte[] buffer)
+    private ReadOnlyMemory<byte> Seal(PacketSealer sealer, RingKey key, ReadOnlySpan<byte> packet, byte[] buffer)
     {
         Counters.Sealed.Add();
-        return buffer.AsMemory(0, lane.Seal(key, packet, buffer));
+        return buffer.AsMemory(0, sealer.Seal(key, packet, buffer));
     }
 
     private SealVerdict Open(PacketOpener opener, KeyRing ring, in PacketHeader header, ReadOnlySpan<byte> packet, Span<byte> destination)
@@ -337,7 +337,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     {
         _owner.OnRefused(connection.RemoteEndpoint, verdict, refused.KeyId);
         TryReportMismatch(connection);
-        if (_refusals.TryTake())
+        if (_refusals.TryAcquire())
         {
             Span<byte> refusal = stackalloc byte[PacketHeader.Size];
             (refused with { Version = PacketHeader.CurrentVersion, Kind = PacketKind.Refusal, KeyId = 0 }).Write(refusal);
@@ -351,7 +351,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     /// </summary>
     private static void CloseUnauthenticated(SealedConnection connection)
     {
-        if (!connection.Trusted)
+        if (!connection.IsTrusted)
         {
             connection.Close(null);
         }
@@ -375,17 +375,17 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     private SealedConnection Wrap(ITransportConnection connection) =>
         _connections.TryGetValue(connection.Id, out var known) ? known : _connections.GetOrAdd(connection.Id, new SealedConnection(this, connection));
 
-    private bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool held)
+    private bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush)
     {
         if (_keys.Ring.Primary is not { } key)
         {
-            return TrySendInner(to, packet, held);
+            return TrySendInner(to, packet, deferFlush);
         }
 
         var buffer = RentSealed(packet);
         try
         {
-            return TrySendInner(to, Seal(_streamLane, key, packet, buffer).Span, held);
+            return TrySendInner(to, Seal(_streamSealer, key, packet, buffer).Span, deferFlush);
         }
         finally
         {
@@ -393,5 +393,5 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
     }
 
-    private bool TrySendInner(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool held) => held ? _inner.TryHoldFrame(to, packet) : _inner.TrySendFrame(to, packet);
+    private bool TrySendInner(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush) => deferFlush ? _inner.TrySendFrameWithoutFlush(to, packet) : _inner.TrySendFrame(to, packet);
 }

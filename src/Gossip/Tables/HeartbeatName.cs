@@ -14,7 +14,7 @@ internal static class HeartbeatName
     private static readonly int MaxBytes = FactLimits.Default.MaxKeyBytes - Encoding.UTF8.GetByteCount(TableFacts.HeartbeatPrefix);
 
     /// <summary>Gets the name of a row. No two keys have the same name, because a key that looks like a hash is hashed, too.</summary>
-    public static string Of(string key) =>
+    public static string FromKey(string key) =>
         Encoding.UTF8.GetByteCount(key) <= MaxBytes && !key.StartsWith(HashPrefix, StringComparison.Ordinal)
             ? key
             : HashPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));

@@ -16,29 +16,29 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
     public const int MaxRows = 256;
 
     /// <summary>Serializes changes, so that an earlier time never overwrites a later one.</summary>
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _semaphore = new(1, 1);
     private readonly Dictionary<string, Published> _published = new(StringComparer.Ordinal);
-    private long _count;
+    private long _sequence;
 
     /// <summary>
     /// The number of heartbeats published so far. Capture it before reading the table. If the result lacks a row whose heartbeat was published before the read
     /// began, that row does not exist. If the heartbeat was published later, the row may just have been added after the read.
     /// </summary>
-    public long Mark => Volatile.Read(ref _count);
+    public long Sequence => Volatile.Read(ref _sequence);
 
     /// <exception cref="TableLimitException">The node publishes heartbeats of too many rows.</exception>
     public async Task PublishAsync(string key, DateTimeOffset time, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            var reported = _published.GetValueOrDefault(key);
-            if (reported is { IsCertain: true } && reported.Time >= time)
+            var previous = _published.GetValueOrDefault(key);
+            if (previous is { IsConfirmed: true } && previous.Time >= time)
             {
                 return;
             }
 
-            if (reported is null && _published.Count == MaxRows)
+            if (previous is null && _published.Count == MaxRows)
             {
                 throw new TableLimitException(
                     "The number of rows for which this node publishes heartbeats", MaxRows + 1, MaxRows, "Send heartbeats from the node that owns the row.");
@@ -46,34 +46,34 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
 
             // SetAsync may publish the time even if it throws, so record the time first. A later attempt then cannot lower it, and RemoveOrphansAsync still
             // removes the fact.
-            var latest = reported?.Time > time ? reported.Time : time;
-            var mark = Interlocked.Increment(ref _count);
-            _published[key] = new Published(latest, mark, IsCertain: false);
-            await facts.SetAsync(FactOf(key), latest.ToUniversalTime(), cancellationToken).ConfigureAwait(false);
-            _published[key] = new Published(latest, mark, IsCertain: true);
+            var latest = previous?.Time > time ? previous.Time : time;
+            var sequence = Interlocked.Increment(ref _sequence);
+            _published[key] = new Published(latest, sequence, IsConfirmed: false);
+            await facts.SetAsync(GetFactKey(key), latest.ToUniversalTime(), cancellationToken).ConfigureAwait(false);
+            _published[key] = new Published(latest, sequence, IsConfirmed: true);
         }
         finally
         {
-            _turn.Release();
+            _semaphore.Release();
         }
     }
 
     /// <summary>Removes the heartbeats of removed rows. If that fails, or another change is in progress, the work is left to the next call.</summary>
     /// <param name="table">The result of a read.</param>
-    /// <param name="mark">The value of <see cref="Mark"/> before that read.</param>
+    /// <param name="sequence">The value of <see cref="Sequence"/> before that read.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task RetractAsync(TableSnapshot table, long mark, CancellationToken cancellationToken)
+    public async Task RemoveOrphansAsync(TableSnapshot table, long sequence, CancellationToken cancellationToken)
     {
-        if (mark == 0 || !await _turn.WaitAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false))
+        if (sequence == 0 || !await _semaphore.WaitAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false))
         {
             return;
         }
 
         try
         {
-            foreach (var (key, _) in _published.Where(reported => reported.Value.Mark <= mark && table.Find(reported.Key) is null).ToArray())
+            foreach (var (key, _) in _published.Where(entry => entry.Value.Sequence <= sequence && table.Find(entry.Key) is null).ToArray())
             {
-                await facts.SetAsync(FactOf(key), null, cancellationToken).ConfigureAwait(false);
+                await facts.SetAsync(GetFactKey(key), null, cancellationToken).ConfigureAwait(false);
                 _published.Remove(key);
             }
         }
@@ -83,11 +83,11 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
         }
         finally
         {
-            _turn.Release();
+            _semaphore.Release();
         }
     }
 
-    private static string FactOf(string key) => TableFacts.HeartbeatPrefix + HeartbeatName.Of(key);
+    private static string GetFactKey(string key) => TableFacts.HeartbeatPrefix + HeartbeatName.FromKey(key);
 
-    private sealed record Published(DateTimeOffset Time, long Mark, bool IsCertain);
+    private sealed record Published(DateTimeOffset Time, long Sequence, bool IsConfirmed);
 }

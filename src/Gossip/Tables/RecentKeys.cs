@@ -12,30 +12,30 @@ internal sealed class RecentKeys
     /// </summary>
     public const int MaxLength = 256;
 
-    private readonly RecentKeys? _before;
+    private readonly RecentKeys? _previous;
     private readonly string _key;
     private readonly long _stamp;
-    private readonly long _start;
+    private readonly long _startStamp;
     private readonly int _length;
 
-    private RecentKeys(RecentKeys? before, string key, long stamp, long start, int length) =>
-        (_before, _key, _stamp, _start, _length) = (before, key, stamp, start, length);
+    private RecentKeys(RecentKeys? previous, string key, long stamp, long startStamp, int length) =>
+        (_previous, _key, _stamp, _startStamp, _length) = (previous, key, stamp, startStamp, length);
 
     /// <summary>Creates the trail of a table whose earlier commits are unknown.</summary>
-    public static RecentKeys From(long stamp) => new(before: null, "", stamp, stamp, length: 0);
+    public static RecentKeys CreateEmpty(long stamp) => new(previous: null, "", stamp, stamp, length: 0);
 
     /// <summary>Returns the trail extended by one commit.</summary>
     public RecentKeys Add(IReadOnlyCollection<string> keys, long stamp)
     {
         if (_length + keys.Count > MaxLength)
         {
-            return From(stamp);
+            return CreateEmpty(stamp);
         }
 
         var trail = this;
         foreach (var key in keys)
         {
-            trail = new RecentKeys(trail, key, stamp, _start, trail._length + 1);
+            trail = new RecentKeys(trail, key, stamp, _startStamp, trail._length + 1);
         }
 
         return trail;
@@ -44,15 +44,15 @@ internal sealed class RecentKeys
     /// <summary>Gets the keys of the rows that may differ from an older version of the same table.</summary>
     /// <param name="stamp">The stamp (commit counter) of the older version.</param>
     /// <returns>The keys, each once and in ordinal order, or null when the trail does not go back that far.</returns>
-    public SortedSet<string>? Since(long stamp)
+    public SortedSet<string>? GetKeysSince(long stamp)
     {
-        if (stamp < _start)
+        if (stamp < _startStamp)
         {
             return null;
         }
 
         var keys = new SortedSet<string>(StringComparer.Ordinal);
-        for (var trail = this; trail is { _length: > 0 } && trail._stamp > stamp; trail = trail._before)
+        for (var trail = this; trail is { _length: > 0 } && trail._stamp > stamp; trail = trail._previous)
         {
             keys.Add(trail._key);
         }

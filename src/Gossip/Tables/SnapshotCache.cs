@@ -13,10 +13,10 @@ internal sealed class SnapshotCache
     private TableState? _state;
     private Lineage _lineage;
     private Position _position;
-    private long _changes;
+    private long _heartbeatChangeCount;
 
     /// <summary>The number of heartbeats in memory.</summary>
-    public int Heartbeats
+    public int HeartbeatCount
     {
         get
         {
@@ -28,14 +28,14 @@ internal sealed class SnapshotCache
     }
 
     /// <summary>Gets the snapshot of a table that the voters have agreed on.</summary>
-    public TableSnapshot Of(RegisterValue value, ClusterView view)
+    public TableSnapshot GetSnapshot(RegisterValue value, ClusterView view)
     {
         var state = (TableState)value.State;
         lock (_gate)
         {
             _gossip.Observe(view);
             var isSame = ReferenceEquals(state, _state) || value.Position == _position;
-            if (isSame && _changes == _gossip.Changes)
+            if (isSame && _heartbeatChangeCount == _gossip.ChangeCount)
             {
                 return _snapshot;
             }
@@ -44,25 +44,25 @@ internal sealed class SnapshotCache
             // heartbeats.
             if (IsBefore(state.Version, _snapshot.Version))
             {
-                return Build(state, removed: null);
+                return Build(state, onRemoved: null);
             }
 
-            var isNext = _state is not null && value.Lineage == _lineage && _changes == _gossip.Changes;
-            _snapshot = isNext && state.RecentKeys.Since(_snapshot.Version.Stamp) is { } touched ? Patch(state, touched) : Build(state, name => _gossip.Forget(name));
+            var canPatch = _state is not null && value.Lineage == _lineage && _heartbeatChangeCount == _gossip.ChangeCount;
+            _snapshot = canPatch && state.RecentKeys.GetKeysSince(_snapshot.Version.Stamp) is { } changedKeys ? Patch(state, changedKeys) : Build(state, name => _gossip.RemoveHeartbeat(name));
             _gossip.Prune(_snapshot);
-            (_state, _lineage, _position, _changes) = (state, value.Lineage, value.Position, _gossip.Changes);
+            (_state, _lineage, _position, _heartbeatChangeCount) = (state, value.Lineage, value.Position, _gossip.ChangeCount);
             return _snapshot;
         }
     }
 
     /// <summary>Gets the snapshot of one row that this node has just written.</summary>
-    public TableSnapshot Of(TableVersion version, string key, StoredRow stored, ClusterView view)
+    public TableSnapshot GetSnapshot(TableVersion version, string key, StoredRow stored, ClusterView view)
     {
         var row = new TableRow(key, stored);
         lock (_gate)
         {
             _gossip.Observe(view);
-            return new TableSnapshot(version, [row.With(_gossip.Find(row.HeartbeatName))]);
+            return new TableSnapshot(version, [row.WithHeartbeat(_gossip.FindHeartbeat(row.HeartbeatName))]);
         }
     }
 
@@ -78,12 +78,12 @@ internal sealed class SnapshotCache
     }
 
     /// <summary>Records a heartbeat that was reported on this node, so that the next read shows it.</summary>
-    public void Raise(string name, DateTimeOffset time)
+    public void RecordHeartbeat(string name, DateTimeOffset time)
     {
         lock (_gate)
         {
             _gossip.Prune(_snapshot); // reads prune as well, but a node that only sends heartbeats never reads
-            _gossip.Raise(name, time);
+            _gossip.RecordHeartbeat(name, time);
         }
     }
 
@@ -99,10 +99,10 @@ internal sealed class SnapshotCache
             {
                 foreach (var row in _snapshot.Rows)
                 {
-                    _gossip.Forget(row.HeartbeatName);
+                    _gossip.RemoveHeartbeat(row.HeartbeatName);
                 }
 
-                (_snapshot, _state, _position) = (new TableSnapshot(version, []), null, Position.Nowhere);
+                (_snapshot, _state, _position) = (new TableSnapshot(version, []), null, Position.None);
             }
         }
     }
@@ -114,26 +114,26 @@ internal sealed class SnapshotCache
         one.Number < other.Number || (one.Number == other.Number && one.Stamp < other.Stamp);
 
     /// <summary>Builds a snapshot from the previous one by replacing a few rows.</summary>
-    private TableSnapshot Patch(TableState state, IReadOnlyCollection<string> touched)
+    private TableSnapshot Patch(TableState state, IReadOnlyCollection<string> changedKeys)
     {
         var rows = _snapshot.Rows.ToBuilder();
-        foreach (var key in touched.Where(static key => key != TableState.HiddenKey))
+        foreach (var key in changedKeys.Where(static key => key != TableState.HiddenKey))
         {
-            var index = TableSnapshot.Search(rows, key);
+            var index = TableSnapshot.BinarySearch(rows, key);
             var old = index >= 0 ? rows[index] : null;
             if (!state.Rows.TryGetValue(key, out var stored))
             {
                 if (old is not null)
                 {
-                    _gossip.Forget(old.HeartbeatName);
+                    _gossip.RemoveHeartbeat(old.HeartbeatName);
                     rows.RemoveAt(index);
                 }
 
                 continue;
             }
 
-            var row = old is not null && old.Is(stored) ? old : new TableRow(key, stored);
-            row = row.With(_gossip.Find(row.HeartbeatName));
+            var row = old is not null && old.Matches(stored) ? old : new TableRow(key, stored);
+            row = row.WithHeartbeat(_gossip.FindHeartbeat(row.HeartbeatName));
             if (old is not null)
             {
                 rows[index] = row;
@@ -148,9 +148,9 @@ internal sealed class SnapshotCache
     }
 
     /// <summary>Builds a snapshot in one merge pass over the new rows and the previous snapshot's rows. Both are ordered by key.</summary>
-    private TableSnapshot Build(TableState state, Action<string>? removed)
+    private TableSnapshot Build(TableState state, Action<string>? onRemoved)
     {
-        var olds = _snapshot.Rows;
+        var oldRows = _snapshot.Rows;
         var rows = ImmutableArray.CreateBuilder<TableRow>(state.Rows.Count);
         var i = 0;
         foreach (var (key, stored) in state.Rows)
@@ -160,20 +160,20 @@ internal sealed class SnapshotCache
                 continue;
             }
 
-            var order = 1;
-            for (; i < olds.Length && (order = string.CompareOrdinal(olds[i].Key, key)) < 0; i++)
+            var comparison = 1;
+            for (; i < oldRows.Length && (comparison = string.CompareOrdinal(oldRows[i].Key, key)) < 0; i++)
             {
-                removed?.Invoke(olds[i].HeartbeatName);
+                onRemoved?.Invoke(oldRows[i].HeartbeatName);
             }
 
-            var row = i < olds.Length && order == 0 && olds[i].Is(stored) ? olds[i] : new TableRow(key, stored);
-            rows.Add(row.With(_gossip.Find(row.HeartbeatName)));
-            i += i < olds.Length && order == 0 ? 1 : 0;
+            var row = i < oldRows.Length && comparison == 0 && oldRows[i].Matches(stored) ? oldRows[i] : new TableRow(key, stored);
+            rows.Add(row.WithHeartbeat(_gossip.FindHeartbeat(row.HeartbeatName)));
+            i += i < oldRows.Length && comparison == 0 ? 1 : 0;
         }
 
-        for (; i < olds.Length; i++)
+        for (; i < oldRows.Length; i++)
         {
-            removed?.Invoke(olds[i].HeartbeatName);
+            onRemoved?.Invoke(oldRows[i].HeartbeatName);
         }
 
         return new TableSnapshot(state.Version, rows.DrainToImmutable());

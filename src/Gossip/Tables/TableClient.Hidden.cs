@@ -8,21 +8,21 @@ namespace Gossip.Tables;
 internal sealed partial class TableClient
 {
     /// <summary>Reads the hidden row; null when there is none.</summary>
-    public async Task<ReadOnlyMemory<byte>?> ReadHiddenAsync(CancellationToken cancellationToken)
+    public async Task<ReadOnlyMemory<byte>?> ReadHiddenRowAsync(CancellationToken cancellationToken)
     {
-        DemandRunning();
-        return Hidden(await _register.ReadAsync(_timeout, cancellationToken).ConfigureAwait(false))?.Value;
+        ThrowIfStopped();
+        return FindHiddenRow(await _register.ReadAsync(_timeout, cancellationToken).ConfigureAwait(false))?.Value;
     }
 
     /// <summary>Adds the hidden row, unless there is one.</summary>
     /// <returns>The hidden row that is in the table afterwards: the existing one, or the one just added.</returns>
-    public async Task<ReadOnlyMemory<byte>> AddHiddenAsync(ReadOnlyMemory<byte> row, CancellationToken cancellationToken)
+    public async Task<ReadOnlyMemory<byte>> GetOrAddHiddenRowAsync(ReadOnlyMemory<byte> row, CancellationToken cancellationToken)
     {
         var start = _time.GetTimestamp();
         while (true)
         {
-            var value = await _register.ReadAsync(Remaining(start), cancellationToken).ConfigureAwait(false);
-            if (Hidden(value) is { } found)
+            var value = await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+            if (FindHiddenRow(value) is { } found)
             {
                 return found.Value;
             }
@@ -35,7 +35,7 @@ internal sealed partial class TableClient
         }
     }
 
-    private static StoredRow? Hidden(RegisterValue value) => ((TableState)value.State).Rows.GetValueOrDefault(TableState.HiddenKey);
+    private static StoredRow? FindHiddenRow(RegisterValue value) => ((TableState)value.State).Rows.GetValueOrDefault(TableState.HiddenKey);
 
     /// <summary>Removes all rows except the hidden one. Without that row, nodes would create a second register for the locks and the key-value store.</summary>
     private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
@@ -43,16 +43,16 @@ internal sealed partial class TableClient
         var start = _time.GetTimestamp();
         while (true)
         {
-            DemandRunning();
-            var value = await _register.ReadAsync(Remaining(start), cancellationToken).ConfigureAwait(false);
-            if (Hidden(value) is null)
+            ThrowIfStopped();
+            var value = await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+            if (FindHiddenRow(value) is null)
             {
-                return await ChangeAsync(new ClearTable(), Remaining(start), cancellationToken).ConfigureAwait(false);
+                return await ChangeAsync(new ClearTable(), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
             }
 
             var table = (TableState)value.State;
-            var rows = new RemoveRows([.. table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp))]);
-            var result = await ChangeAsync(rows, Remaining(start), cancellationToken).ConfigureAwait(false);
+            var removal = new RemoveRows([.. table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp))]);
+            var result = await ChangeAsync(removal, GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
             if (result.Version.Stamp <= table.Version.Stamp + (result.Outcome == TableOutcome.Done ? 1 : 0))
             {
                 return result; // no other change came in between, so only the hidden row is left

@@ -10,8 +10,8 @@ namespace Gossip.Tables;
 /// </summary>
 internal sealed partial class TableClient : ITableClient
 {
-    private const string Name = "A call to the table";
-    private static readonly TimeSpan ShortestTimeout = TimeSpan.FromMilliseconds(1);
+    private const string OperationName = "A call to the table";
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(1);
     private readonly IRegister _register;
     private readonly ISystemFacts _facts;
     private readonly TimeSpan _timeout;
@@ -42,15 +42,15 @@ internal sealed partial class TableClient : ITableClient
 
     public async Task<TableSnapshot> ReadRowAsync(string key, CancellationToken cancellationToken)
     {
-        TableChecks.DemandKey(key);
-        return (await ReadAsync(_timeout, cancellationToken).ConfigureAwait(false)).Only(key);
+        TableChecks.ValidateKey(key);
+        return (await ReadAsync(_timeout, cancellationToken).ConfigureAwait(false)).FilterByKey(key);
     }
 
     public async Task<bool> InsertRowAsync(string key, ReadOnlyMemory<byte> value, TableVersion version, bool isTerminal, CancellationToken cancellationToken)
     {
-        TableChecks.DemandKey(key);
-        TableChecks.DemandRow(value);
-        if (version.Stamp == TableEtag.Foreign)
+        TableChecks.ValidateKey(key);
+        TableChecks.ValidateRow(value);
+        if (version.Stamp == TableEtag.InvalidStamp)
         {
             return await ReportConflictAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -62,10 +62,10 @@ internal sealed partial class TableClient : ITableClient
     public async Task<bool> UpdateRowAsync(
         string key, ReadOnlyMemory<byte> value, string rowEtag, TableVersion version, bool isTerminal, CancellationToken cancellationToken)
     {
-        TableChecks.DemandKey(key);
-        TableChecks.DemandRow(value);
+        TableChecks.ValidateKey(key);
+        TableChecks.ValidateRow(value);
         var stamp = TableEtag.Parse(rowEtag);
-        if (version.Stamp == TableEtag.Foreign || stamp == TableEtag.Foreign)
+        if (version.Stamp == TableEtag.InvalidStamp || stamp == TableEtag.InvalidStamp)
         {
             return await ReportConflictAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -75,14 +75,14 @@ internal sealed partial class TableClient : ITableClient
 
     public Task HeartbeatAsync(string key, DateTimeOffset time, CancellationToken cancellationToken)
     {
-        TableChecks.DemandKey(key);
-        DemandRunning();
+        TableChecks.ValidateKey(key);
+        ThrowIfStopped();
         if (!_facts.SpreadsFacts)
         {
             throw new NotSupportedException("This node is a client, and clients publish nothing by gossip, so no member would receive the heartbeat. Call HeartbeatAsync on a member.");
         }
 
-        _snapshots.Raise(HeartbeatName.Of(key), time);
+        _snapshots.RecordHeartbeat(HeartbeatName.FromKey(key), time);
         return _heartbeats.PublishAsync(key, time, cancellationToken);
     }
 
@@ -93,7 +93,7 @@ internal sealed partial class TableClient : ITableClient
         var start = _time.GetTimestamp();
         while (true)
         {
-            var table = await ReadAsync(Remaining(start), cancellationToken).ConfigureAwait(false);
+            var table = await ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
             var rows = rule.SelectRows(table);
             if (rows.IsEmpty)
             {
@@ -101,7 +101,7 @@ internal sealed partial class TableClient : ITableClient
             }
 
             // Rows that changed since the read are not removed. If that leaves nothing to remove, the loop reads and evaluates the rows again.
-            var result = await ChangeAsync(new RemoveRows(rows), Remaining(start), cancellationToken).ConfigureAwait(false);
+            var result = await ChangeAsync(new RemoveRows(rows), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
             if (result.Outcome == TableOutcome.Done)
             {
                 return true;
@@ -111,10 +111,10 @@ internal sealed partial class TableClient : ITableClient
 
     public async Task DeleteAllAsync(CancellationToken cancellationToken)
     {
-        var mark = _heartbeats.Mark;
+        var heartbeatSequence = _heartbeats.Sequence;
         var result = await ClearAsync(cancellationToken).ConfigureAwait(false);
         _snapshots.Clear(result.Version);
-        await _heartbeats.RetractAsync(TableSnapshot.Empty, mark, cancellationToken).ConfigureAwait(false);
+        await _heartbeats.RemoveOrphansAsync(TableSnapshot.Empty, heartbeatSequence, cancellationToken).ConfigureAwait(false);
     }
 
     public async IAsyncEnumerable<int> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -123,16 +123,16 @@ internal sealed partial class TableClient : ITableClient
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var goesOn = _versions.Read(out _, out var next);
+            var isFeedOpen = _versions.Read(out _, out var next);
             var view = _facts.View;
-            _versions.Learn(_snapshots.Observe(view));
-            _versions.Learn(_register.Known is { State: TableState table } ? table.Version.Number : -1);
+            _versions.Advance(_snapshots.Observe(view));
+            _versions.Advance(_register.Known is { State: TableState table } ? table.Version.Number : -1);
             if (_versions.Latest > seen)
             {
                 seen = (int)_versions.Latest;
                 yield return seen;
             }
-            else if (!goesOn)
+            else if (!isFeedOpen)
             {
                 yield break;
             }
@@ -140,28 +140,28 @@ internal sealed partial class TableClient : ITableClient
             {
                 // During shutdown, ChangeAfter can complete without a new view before the version feed has ended. Then wait only for the feed, so that the loop
                 // does not spin.
-                var gossip = _facts.ChangeAfter(view);
-                var isLastView = gossip.IsCompleted && ReferenceEquals(view, _facts.View);
-                await (isLastView ? next : Task.WhenAny(next, gossip)).WaitAsync(cancellationToken).ConfigureAwait(false);
+                var viewChanged = _facts.ChangeAfter(view);
+                var isLastView = viewChanged.IsCompleted && ReferenceEquals(view, _facts.View);
+                await (isLastView ? next : Task.WhenAny(next, viewChanged)).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
         }
     }
 
     public async Task<IAsyncDisposable> TakeTurnAsync(CancellationToken cancellationToken)
     {
-        DemandRunning();
+        ThrowIfStopped();
         return await _register.TakeTurnAsync(_timeout, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<TableSnapshot> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        DemandRunning();
-        var mark = _heartbeats.Mark;
+        ThrowIfStopped();
+        var heartbeatSequence = _heartbeats.Sequence;
         var value = await _register.ReadAsync(timeout, cancellationToken).ConfigureAwait(false);
-        var table = _snapshots.Of(value, _facts.View);
-        _versions.Learn(table.Version.Number);
-        _writes.Learn(value.Lineage.Incarnation, ((TableState)value.State).Version.Stamp);
-        await _heartbeats.RetractAsync(table, mark, cancellationToken).ConfigureAwait(false);
+        var table = _snapshots.GetSnapshot(value, _facts.View);
+        _versions.Advance(table.Version.Number);
+        _writes.RecordVersion(value.Lineage.Incarnation, ((TableState)value.State).Version.Stamp);
+        await _heartbeats.RemoveOrphansAsync(table, heartbeatSequence, cancellationToken).ConfigureAwait(false);
         return table;
     }
 
@@ -179,30 +179,30 @@ internal sealed partial class TableClient : ITableClient
     /// <returns>The version that the write created, or null when another write came first.</returns>
     private async Task<TableVersion?> WriteAsync(TableChange change, TableVersion expected, string key, int length, CancellationToken cancellationToken)
     {
-        DemandRunning();
+        ThrowIfStopped();
         var start = _time.GetTimestamp();
         var body = TableFormat.Encode(change);
-        if (!await EnterAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))
+        if (!await EnterWriteQueueAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))
         {
             return null;
         }
 
-        var current = -1L;
-        bool letsPass;
+        var currentStamp = -1L;
+        bool shouldYield;
         TableResult result;
         try
         {
             // A long wait in the write queue can use up the timeout. Send the request anyway: if it times out, its error names the members that do not answer.
             var remaining = _timeout - _time.GetElapsedTime(start);
-            result = await ChangeAsync(change, body, remaining > ShortestTimeout ? remaining : ShortestTimeout, cancellationToken).ConfigureAwait(false);
-            current = result.Version.Stamp;
+            result = await ChangeAsync(change, body, remaining > MinTimeout ? remaining : MinTimeout, cancellationToken).ConfigureAwait(false);
+            currentStamp = result.Version.Stamp;
         }
         finally
         {
-            letsPass = _writes.Leave(expected.Stamp, current);
+            shouldYield = _writes.Leave(expected.Stamp, currentStamp);
         }
 
-        if (letsPass)
+        if (shouldYield)
         {
             await Task.Yield();
         }
@@ -210,15 +210,15 @@ internal sealed partial class TableClient : ITableClient
         return result.Outcome switch
         {
             TableOutcome.Done => result.Version,
-            TableOutcome.Lost => null,
+            TableOutcome.Conflict => null,
             TableOutcome.Terminal => throw new TableRowTerminalException(key),
-            TableOutcome.Full => throw Full(key, length),
-            TableOutcome.Exhausted => throw new TableLimitException("The version of the table", 1L + int.MaxValue, int.MaxValue, "Start a new cluster with TableOptions.VersionFloor = None."),
+            TableOutcome.Full => throw CreateTableFullException(key, length),
+            TableOutcome.VersionExhausted => throw new TableLimitException("The version of the table", 1L + int.MaxValue, int.MaxValue, "Start a new cluster with TableOptions.VersionFloor = None."),
             _ => throw new TableOperationUnknownException(change.GetType().Name),
         };
     }
 
-    private async ValueTask<bool> EnterAsync(long stamp, CancellationToken cancellationToken)
+    private async ValueTask<bool> EnterWriteQueueAsync(long stamp, CancellationToken cancellationToken)
     {
         try
         {
@@ -237,27 +237,27 @@ internal sealed partial class TableClient : ITableClient
 
     private async Task<TableResult> ChangeAsync(TableChange change, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        DemandRunning();
+        ThrowIfStopped();
         var answer = await _register.ChangeAsync(body, timeout, cancellationToken).ConfigureAwait(false);
         if (!TableFormat.TryReadResult(answer.Span, out var result) || result.Outcome == TableOutcome.Unknown)
         {
             throw new TableOperationUnknownException(change.GetType().Name);
         }
 
-        _versions.Learn(result.Version.Number);
+        _versions.Advance(result.Version.Number);
         return result;
     }
 
     /// <summary>Creates the error for a full table. Only the voters know the exact size, so the error contains the size that this node last saw.</summary>
-    private TableLimitException Full(string key, int length)
+    private TableLimitException CreateTableFullException(string key, int length)
     {
-        var row = System.Text.Encoding.UTF8.GetByteCount(key) + length + TableLimits.RowOverhead;
-        var known = _register.Known is { State: TableState table } ? table.Bytes : 0;
+        var rowSize = System.Text.Encoding.UTF8.GetByteCount(key) + length + TableLimits.RowOverhead;
+        var knownTableSize = _register.Known is { State: TableState table } ? table.SizeInBytes : 0;
         return new TableLimitException(
-            "The table's size in bytes", Math.Max(known + row, TableLimits.MaxBytes + 1), TableLimits.MaxBytes, "Remove defunct rows with CleanupDefunctAsync, or store less in each row.");
+            "The table's size in bytes", Math.Max(knownTableSize + rowSize, TableLimits.MaxBytes + 1), TableLimits.MaxBytes, "Remove defunct rows with CleanupDefunctAsync, or store less in each row.");
     }
 
-    private TimeSpan Remaining(long start)
+    private TimeSpan GetRemainingTime(long start)
     {
         var remaining = _timeout - _time.GetElapsedTime(start);
         return remaining > TimeSpan.Zero
@@ -265,11 +265,11 @@ internal sealed partial class TableClient : ITableClient
             : throw new TableUnavailableException($"The call did not finish within {_timeout}, because other changes came first each time. Call it again later.", mayHaveHappened: false);
     }
 
-    private void DemandRunning()
+    private void ThrowIfStopped()
     {
         if (_stopped.IsCancellationRequested)
         {
-            throw new GossipStateException(Name, GossipNodeState.Stopped);
+            throw new GossipStateException(OperationName, GossipNodeState.Stopped);
         }
     }
 }

@@ -3,8 +3,8 @@ namespace Gossip;
 /// <summary>Thrown when a key, a row or the table would exceed its limit. Nothing was changed.</summary>
 public sealed class TableLimitException : GossipException
 {
-    internal TableLimitException(string what, long size, long limit, string remedy)
-        : base($"{what} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
+    internal TableLimitException(string subject, long size, long limit, string remedy)
+        : base($"{subject} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
 
     /// <summary>
     /// The requested size, in the unit that the message names. For a full table, it is an estimate based on the table that this node last saw.

@@ -7,20 +7,20 @@ namespace Gossip.Tables;
 internal sealed class TableGossip
 {
     /// <summary>How many orphans (heartbeats without a row) may accumulate before pruning. Pruning removes those that no member publishes.</summary>
-    private const int Slack = 1024;
+    private const int MaxOrphans = 1024;
 
     private readonly Dictionary<string, long> _times = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long>.AlternateLookup<ReadOnlySpan<char>> _byText;
-    private ClusterView? _seen;
-    private int _pruneAbove = Slack;
+    private readonly Dictionary<string, long>.AlternateLookup<ReadOnlySpan<char>> _timesBySpan;
+    private ClusterView? _lastView;
+    private int _pruneThreshold = MaxOrphans;
 
-    public TableGossip() => _byText = _times.GetAlternateLookup<ReadOnlySpan<char>>();
+    public TableGossip() => _timesBySpan = _times.GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>The highest version that a member published, or -1 for none.</summary>
     public int Version { get; private set; } = -1;
 
     /// <summary>A counter that rises whenever a heartbeat is added or advances to a later time.</summary>
-    public long Changes { get; private set; }
+    public long ChangeCount { get; private set; }
 
     public int Count => _times.Count;
 
@@ -30,42 +30,42 @@ internal sealed class TableGossip
     /// </summary>
     public void Observe(ClusterView view)
     {
-        if (ReferenceEquals(view, _seen))
+        if (ReferenceEquals(view, _lastView))
         {
             return;
         }
 
-        var before = _seen?.Members ?? [];
+        var previousMembers = _lastView?.Members ?? [];
         var i = 0;
         foreach (var member in view.Members)
         {
-            while (i < before.Length && before[i].Id.CompareTo(member.Id) < 0)
+            while (i < previousMembers.Length && previousMembers[i].Id.CompareTo(member.Id) < 0)
             {
                 i++;
             }
 
-            if (i == before.Length || before[i].Id != member.Id || !ReferenceEquals(before[i].SystemFacts, member.SystemFacts))
+            if (i == previousMembers.Length || previousMembers[i].Id != member.Id || !ReferenceEquals(previousMembers[i].SystemFacts, member.SystemFacts))
             {
                 ReadFacts(member.SystemFacts);
             }
         }
 
-        _seen = view;
+        _lastView = view;
     }
 
-    public void Raise(ReadOnlySpan<char> name, DateTimeOffset time)
+    public void RecordHeartbeat(ReadOnlySpan<char> name, DateTimeOffset time)
     {
-        if (!_byText.TryGetValue(name, out var known) || known < time.UtcTicks)
+        if (!_timesBySpan.TryGetValue(name, out var known) || known < time.UtcTicks)
         {
-            _byText[name] = time.UtcTicks;
-            Changes++;
+            _timesBySpan[name] = time.UtcTicks;
+            ChangeCount++;
         }
     }
 
-    public DateTimeOffset? Find(string name) => _times.TryGetValue(name, out var ticks) ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
+    public DateTimeOffset? FindHeartbeat(string name) => _times.TryGetValue(name, out var ticks) ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
 
     /// <summary>Forgets a row that was removed.</summary>
-    public void Forget(string name) => _times.Remove(name);
+    public void RemoveHeartbeat(string name) => _times.Remove(name);
 
     /// <summary>
     /// Removes heartbeats without a row, once there are many. Heartbeats that members still publish are kept, because their rows may be newer than the
@@ -73,27 +73,27 @@ internal sealed class TableGossip
     /// </summary>
     public void Prune(TableSnapshot table)
     {
-        if (_times.Count <= _pruneAbove + table.Rows.Length)
+        if (_times.Count <= _pruneThreshold + table.Rows.Length)
         {
             return;
         }
 
-        var rows = table.Rows.Select(row => (row.HeartbeatName, Time: Find(row.HeartbeatName))).ToArray();
+        var rows = table.Rows.Select(row => (row.HeartbeatName, Time: FindHeartbeat(row.HeartbeatName))).ToArray();
         _times.Clear();
         foreach (var (name, time) in rows)
         {
             if (time is { } known)
             {
-                Raise(name, known);
+                RecordHeartbeat(name, known);
             }
         }
 
-        foreach (var member in _seen?.Members ?? [])
+        foreach (var member in _lastView?.Members ?? [])
         {
             ReadFacts(member.SystemFacts);
         }
 
-        _pruneAbove = Slack + _times.Count; // at least MaxOrphans more heartbeats fit before the next pruning, however many members publish
+        _pruneThreshold = MaxOrphans + _times.Count; // at least MaxOrphans more heartbeats fit before the next pruning, however many members publish
     }
 
     private void ReadFacts(MetadataMap facts)
@@ -106,7 +106,7 @@ internal sealed class TableGossip
             }
             else if (key.StartsWith(TableFacts.HeartbeatPrefix, StringComparison.Ordinal) && value.TryGet(out DateTimeOffset time))
             {
-                Raise(key.AsSpan(TableFacts.HeartbeatPrefix.Length), time);
+                RecordHeartbeat(key.AsSpan(TableFacts.HeartbeatPrefix.Length), time);
             }
         }
     }

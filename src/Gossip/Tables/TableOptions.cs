@@ -78,7 +78,7 @@ public sealed class TableOptions
     /// Gets this node's effective role in creating the first table. A node that listens only on loopback and has no seeds creates the table alone, because it
     /// has no other node to agree with.
     /// </summary>
-    internal TableFounding FoundingOf(bool isLoopback, bool hasSeeds) =>
+    internal TableFounding GetEffectiveFounding(bool isLoopback, bool hasSeeds) =>
         !Votes ? TableFounding.Never
         : Founding == TableFounding.Seeds && InitialNodes > 0 ? TableFounding.Expect
         : Founding == TableFounding.Seeds && isLoopback && !hasSeeds ? TableFounding.Single

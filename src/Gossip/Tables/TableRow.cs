@@ -8,7 +8,7 @@ public sealed class TableRow
     private readonly StoredRow _stored;
 
     internal TableRow(string key, StoredRow stored)
-        : this(key, Tables.HeartbeatName.Of(key), stored, stored.Value.ToArray(), heartbeat: null)
+        : this(key, Tables.HeartbeatName.FromKey(key), stored, stored.Value.ToArray(), heartbeat: null)
     {
     }
 
@@ -22,7 +22,7 @@ public sealed class TableRow
     public ReadOnlyMemory<byte> Value { get; }
 
     /// <summary>Opaque text that differs for each commit that writes this row. Never null. Heartbeats do not change it.</summary>
-    public string Etag => TableEtag.Of(_stored.Stamp);
+    public string Etag => TableEtag.Format(_stored.Stamp);
 
     /// <summary>Whether the row is terminal, that is, marked as final, like the row of a dead silo. No update can make it non-terminal again.</summary>
     public bool IsTerminal => _stored.IsTerminal;
@@ -38,7 +38,7 @@ public sealed class TableRow
 
     internal long Stamp => _stored.Stamp;
 
-    internal bool Is(StoredRow stored) => _stored == stored;
+    internal bool Matches(StoredRow stored) => _stored == stored;
 
-    internal TableRow With(DateTimeOffset? heartbeat) => heartbeat == Heartbeat ? this : new(Key, HeartbeatName, _stored, Value, heartbeat);
+    internal TableRow WithHeartbeat(DateTimeOffset? heartbeat) => heartbeat == Heartbeat ? this : new(Key, HeartbeatName, _stored, Value, heartbeat);
 }

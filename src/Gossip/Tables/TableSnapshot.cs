@@ -22,15 +22,15 @@ public sealed class TableSnapshot
     public TableRow? Find(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var index = Search(Rows, key);
+        var index = BinarySearch(Rows, key);
         return index >= 0 ? Rows[index] : null;
     }
 
     /// <summary>Gets a snapshot of the same version that contains only the given key's row, or no rows if the key does not exist.</summary>
-    internal TableSnapshot Only(string key) => new(Version, Find(key) is { } row ? [row] : []);
+    internal TableSnapshot FilterByKey(string key) => new(Version, Find(key) is { } row ? [row] : []);
 
     /// <summary>Searches for a key in rows that are ordered by key. Returns its index, or the bitwise complement of its insertion point.</summary>
-    internal static int Search(IReadOnlyList<TableRow> rows, string key)
+    internal static int BinarySearch(IReadOnlyList<TableRow> rows, string key)
     {
         int low = 0, high = rows.Count - 1;
         while (low <= high)

@@ -60,7 +60,7 @@ public sealed record TableStatus
     public bool IsInCharge { get => IsCoordinator; init => IsCoordinator = value; }
 
     /// <summary>Whether the table is only waiting for nodes to start, that is, for nodes that this node has never seen.</summary>
-    internal bool WaitsForNodes { get; init; }
+    internal bool IsWaitingForNodes { get; init; }
 }
 
 /// <summary>One voter of the table: a node together with the store (on disk or in memory) that holds its votes.</summary>

@@ -25,7 +25,7 @@ public readonly record struct TableVersion
     public int Number { get; }
 
     /// <summary>Opaque text that differs for each commit. Never null.</summary>
-    public string Etag => TableEtag.Of(Stamp);
+    public string Etag => TableEtag.Format(Stamp);
 
     /// <summary>
     /// The counter behind the etag. It counts the commits since the cluster's first table was created, and jumps when a successor replaces a lost table.

@@ -12,7 +12,7 @@ internal sealed class TableVersionFeed
     /// <summary>The highest known number, or -1 for none.</summary>
     public long Latest { get; private set; } = -1;
 
-    public void Learn(long number)
+    public void Advance(long number)
     {
         lock (_gate)
         {
@@ -34,7 +34,7 @@ internal sealed class TableVersionFeed
     /// Lowers the highest known number after a read returned a lower version than expected. That happens when the stored data was lost and recreated with lower
     /// versions. Does nothing if <see cref="Latest"/> differs from <paramref name="expected"/>.
     /// </summary>
-    public void Correct(long expected, long number)
+    public void LowerIfUnchanged(long expected, long number)
     {
         lock (_gate)
         {

@@ -17,18 +17,18 @@ namespace Gossip.Tables;
 internal sealed class WriteQueue
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<long, Queue<Entry>> _lines = [];
-    private Guid _table;
-    private long _latest;
+    private readonly Dictionary<long, Queue<Entry>> _queues = [];
+    private Guid _tableId;
+    private long _latestStamp;
 
     /// <summary>Records a committed version.</summary>
-    /// <param name="table">The identifier of the table. A table that replaces a lost one may start with a lower stamp.</param>
+    /// <param name="tableId">The identifier of the table. A table that replaces a lost one may start with a lower stamp.</param>
     /// <param name="stamp">The stamp of the version.</param>
-    public void Learn(Guid table, long stamp)
+    public void RecordVersion(Guid tableId, long stamp)
     {
         lock (_gate)
         {
-            (_latest, _table) = (table == _table ? Math.Max(_latest, stamp) : stamp, table);
+            (_latestStamp, _tableId) = (tableId == _tableId ? Math.Max(_latestStamp, stamp) : stamp, tableId);
         }
     }
 
@@ -43,65 +43,65 @@ internal sealed class WriteQueue
     /// <exception cref="TimeoutException">The wait timed out, and the write was withdrawn from the queue.</exception>
     public async ValueTask<bool> EnterAsync(long stamp, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
-        Entry place;
+        Entry entry;
         lock (_gate)
         {
-            if (stamp < _latest)
+            if (stamp < _latestStamp)
             {
                 return false;
             }
 
-            if (!_lines.TryGetValue(stamp, out var line))
+            if (!_queues.TryGetValue(stamp, out var queue))
             {
-                _lines.Add(stamp, []);
+                _queues.Add(stamp, []);
                 return true;
             }
 
-            place = new Entry();
-            line.Enqueue(place);
+            entry = new Entry();
+            queue.Enqueue(entry);
         }
 
         try
         {
-            return await place.Task.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
+            return await entry.Task.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is TimeoutException or OperationCanceledException && !place.TryGiveUp())
+        catch (Exception e) when (e is TimeoutException or OperationCanceledException && !entry.TryWithdraw())
         {
-            return await place.Task.ConfigureAwait(false); // too late to withdraw: the wait has just ended, and this write may be the head
+            return await entry.Task.ConfigureAwait(false); // too late to withdraw: the wait has just ended, and this write may be the head
         }
     }
 
     /// <summary>Removes the write at the head of a queue. The next write proceeds, or all waiting writes fail if their version is outdated.</summary>
     /// <param name="stamp">The stamp of the version that the write expected.</param>
-    /// <param name="current">The table's stamp according to the write's result, or a lower number if there was no result.</param>
+    /// <param name="currentStamp">The table's stamp according to the write's result, or a lower number if there was no result.</param>
     /// <returns>Whether this call failed any waiting writes. If so, yield before returning, so that the callers of those writes can retry first.</returns>
-    public bool Leave(long stamp, long current)
+    public bool Leave(long stamp, long currentStamp)
     {
-        Queue<Entry> line;
+        Queue<Entry> queue;
         lock (_gate)
         {
-            _latest = Math.Max(_latest, current);
-            line = _lines[stamp];
-            if (stamp >= _latest)
+            _latestStamp = Math.Max(_latestStamp, currentStamp);
+            queue = _queues[stamp];
+            if (stamp >= _latestStamp)
             {
-                while (line.TryDequeue(out var next))
+                while (queue.TryDequeue(out var next))
                 {
-                    if (next.TryAnswer(isAtHead: true))
+                    if (next.TryComplete(isAtHead: true))
                     {
                         return false;
                     }
                 }
             }
 
-            _lines.Remove(stamp);
+            _queues.Remove(stamp);
         }
 
-        foreach (var place in line)
+        foreach (var entry in queue)
         {
-            place.TryAnswer(isAtHead: false);
+            entry.TryComplete(isAtHead: false);
         }
 
-        return line.Count > 0;
+        return queue.Count > 0;
     }
 
     /// <summary>
@@ -110,13 +110,13 @@ internal sealed class WriteQueue
     /// </summary>
     private sealed class Entry : TaskCompletionSource<bool>, IThreadPoolWorkItem
     {
-        private int _isTaken;
+        private int _isClaimed;
         private bool _isAtHead;
 
         /// <summary>Ends the write's wait. Returns false if the write was already withdrawn.</summary>
-        public bool TryAnswer(bool isAtHead)
+        public bool TryComplete(bool isAtHead)
         {
-            if (Interlocked.Exchange(ref _isTaken, 1) != 0)
+            if (Interlocked.Exchange(ref _isClaimed, 1) != 0)
             {
                 return false;
             }
@@ -127,7 +127,7 @@ internal sealed class WriteQueue
         }
 
         /// <summary>Withdraws the write. Returns false if its wait has already ended.</summary>
-        public bool TryGiveUp() => Interlocked.Exchange(ref _isTaken, 1) == 0;
+        public bool TryWithdraw() => Interlocked.Exchange(ref _isClaimed, 1) == 0;
 
         void IThreadPoolWorkItem.Execute() => TrySetResult(_isAtHead);
     }

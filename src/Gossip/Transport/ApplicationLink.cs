@@ -13,7 +13,7 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        using var end = EndWith(cancellationToken);
+        using var registration = DisposeOnCancellation(cancellationToken);
         try
         {
             return await stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
@@ -26,7 +26,7 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 
     public async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
-        using var end = EndWith(cancellationToken);
+        using var registration = DisposeOnCancellation(cancellationToken);
         try
         {
             await stream.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
@@ -45,35 +45,35 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
     /// <summary>
     /// Disposes the stream on cancellation. Many streams ignore the token, and a pending read would otherwise delay the shutdown of the node forever.
     /// </summary>
-    private CancellationTokenRegistration EndWith(CancellationToken cancellationToken) =>
+    private CancellationTokenRegistration DisposeOnCancellation(CancellationToken cancellationToken) =>
         cancellationToken.UnsafeRegister(static stream => ((Stream)stream!).Dispose(), stream);
 }
 
 /// <summary>Dials with the application's <see cref="IGossipDialer"/>. If that returns null, falls back to the built-in dialer.</summary>
-internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer otherwise)
+internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallback)
 {
-    public ILinkOpening Dial(NodeEndpoint peer) => new Opening(dialer, otherwise, peer);
+    public ILinkOpening Dial(NodeEndpoint peer) => new Opening(dialer, fallback, peer);
 
-    private sealed class Opening(IGossipDialer dialer, LinkDialer otherwise, NodeEndpoint peer) : ILinkOpening
+    private sealed class Opening(IGossipDialer dialer, LinkDialer fallback, NodeEndpoint peer) : ILinkOpening
     {
         public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
         {
             IPEndPoint? address = peer.HasSocket ? peer.ToIPEndPoint() : null;
-            var dialling = dialer.DialAsync(address, peer.Web?.Uri, cancellationToken).AsTask();
+            var dialTask = dialer.DialAsync(address, peer.Web?.Uri, cancellationToken).AsTask();
             try
             {
-                if (await dialling.WaitAsync(cancellationToken).ConfigureAwait(false) is { } stream)
+                if (await dialTask.WaitAsync(cancellationToken).ConfigureAwait(false) is { } stream)
                 {
                     return new ApplicationLink(stream, peer);
                 }
             }
-            catch (OperationCanceledException) when (!dialling.IsCompleted)
+            catch (OperationCanceledException) when (!dialTask.IsCompleted)
             {
-                _ = DisposeOfAsync(dialling); // the dialer may ignore the token and still open a stream
+                _ = DisposeLateStreamAsync(dialTask); // the dialer may ignore the token and still open a stream
                 throw;
             }
 
-            using var opening = otherwise(peer);
+            using var opening = fallback(peer);
             return await opening.OpenAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -82,12 +82,12 @@ internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer otherwi
             // Nothing was opened.
         }
 
-        private static async Task DisposeOfAsync(Task<Stream?> dialling)
+        private static async Task DisposeLateStreamAsync(Task<Stream?> dialTask)
         {
-            await ((Task)dialling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (dialling.IsCompletedSuccessfully && await dialling.ConfigureAwait(false) is { } late)
+            await ((Task)dialTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (dialTask.IsCompletedSuccessfully && await dialTask.ConfigureAwait(false) is { } lateStream)
             {
-                await late.DisposeAsync().ConfigureAwait(false);
+                await lateStream.DisposeAsync().ConfigureAwait(false);
             }
         }
     }

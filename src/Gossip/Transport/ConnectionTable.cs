@@ -9,14 +9,14 @@ namespace Gossip.Transport;
 internal sealed class ConnectionTable(ITransportSink sink, TransportOptions options, TransportCounters counters)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<NodeEndpoint, StreamConnection> _used = [];
+    private readonly Dictionary<NodeEndpoint, StreamConnection> _selected = [];
     private readonly Dictionary<StreamConnection, Task> _running = [];
 
     /// <summary>
     /// The most recently accepted connections, oldest first. When the queue overflows, the oldest connection is removed, and closed if it has not finished
     /// its handshake. This limits how many connections an attacker can occupy with unfinished handshakes.
     /// </summary>
-    private readonly Queue<StreamConnection> _arrivals = [];
+    private readonly Queue<StreamConnection> _recentlyAccepted = [];
 
     /// <summary>
     /// The interval between timeout checks. It equals the shortest timeout, so a timeout takes at most twice its configured time. More frequent checks would be
@@ -40,10 +40,10 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         lock (_gate)
         {
-            if (!_used.TryGetValue(peer, out var connection) && !_closed)
+            if (!_selected.TryGetValue(peer, out var connection) && !_closed)
             {
                 connection = new StreamConnection(++_lastId, peer, options.Dialer(peer), this);
-                _used.Add(peer, connection);
+                _selected.Add(peer, connection);
                 _ = Run(connection);
             }
 
@@ -56,7 +56,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         lock (_gate)
         {
-            return _used.GetValueOrDefault(peer);
+            return _selected.GetValueOrDefault(peer);
         }
     }
 
@@ -73,11 +73,11 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     }
 
     /// <summary>Adds an accepted connection. Refuses it if the table is full or closed.</summary>
-    /// <param name="arrival">Establishes the connection's link.</param>
-    /// <param name="reason">The error to close the connection with when <paramref name="closing"/> fires, or null for a graceful close.</param>
-    /// <param name="closing">Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.</param>
+    /// <param name="opening">Establishes the connection's link.</param>
+    /// <param name="reason">The error to close the connection with when <paramref name="closeToken"/> fires, or null for a graceful close.</param>
+    /// <param name="closeToken">Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.</param>
     /// <returns>A task that completes when the connection has ended. Its result is false if the connection was refused.</returns>
-    public Task<bool> Accept(ILinkOpening arrival, Exception? reason = null, CancellationToken closing = default)
+    public Task<bool> Accept(ILinkOpening opening, Exception? reason = null, CancellationToken closeToken = default)
     {
         StreamConnection? oldest = null;
         StreamConnection connection;
@@ -87,16 +87,16 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
             if (_closed || _running.Count >= options.MaxConnections)
             {
                 counters.ConnectionsRefused.Add();
-                arrival.Dispose();
+                opening.Dispose();
                 return Task.FromResult(false);
             }
 
-            connection = new StreamConnection(++_lastId, default, arrival, this);
+            connection = new StreamConnection(++_lastId, default, opening, this);
             running = Run(connection);
-            _arrivals.Enqueue(connection);
-            if (_arrivals.Count > options.MaxHandshakes)
+            _recentlyAccepted.Enqueue(connection);
+            if (_recentlyAccepted.Count > options.MaxHandshakes)
             {
-                oldest = _arrivals.Dequeue();
+                oldest = _recentlyAccepted.Dequeue();
             }
         }
 
@@ -105,12 +105,12 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
             oldest.Close(new TimeoutException($"The peer had not finished its handshake when {options.MaxHandshakes} newer connections were accepted."));
         }
 
-        return RunUntilAsync(connection, running, reason, closing);
+        return WaitUntilEndedAsync(connection, running, reason, closeToken);
     }
 
-    private static async Task<bool> RunUntilAsync(StreamConnection connection, Task running, Exception? reason, CancellationToken closing)
+    private static async Task<bool> WaitUntilEndedAsync(StreamConnection connection, Task running, Exception? reason, CancellationToken closeToken)
     {
-        using var end = closing.UnsafeRegister(_ => connection.Close(reason), null);
+        using var registration = closeToken.UnsafeRegister(_ => connection.Close(reason), null);
         await running.ConfigureAwait(false);
         return true;
     }
@@ -120,7 +120,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         lock (_gate)
         {
-            var former = connection.Peer;
+            var previousPeer = connection.Peer;
             connection.Peer = peer;
             if (!connection.IsOpen)
             {
@@ -128,12 +128,12 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
             }
 
             // The connection stays selected for the dialled address too, so a seed with two addresses needs only one connection.
-            if (former != peer && former != connection.Dialled)
+            if (previousPeer != peer && previousPeer != connection.Dialled)
             {
-                Release(connection, former);
+                Deselect(connection, previousPeer);
             }
 
-            _used.TryAdd(peer, connection);
+            _selected.TryAdd(peer, connection);
         }
     }
 
@@ -156,14 +156,14 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
             if (connection.IsOpen)
             {
                 connection.IsOpen = false;
-                Release(connection, connection.Peer);
-                Release(connection, connection.Dialled);
+                Deselect(connection, connection.Peer);
+                Deselect(connection, connection.Dialled);
             }
         }
     }
 
     /// <summary>Removes a connection that has ended.</summary>
-    public void Forget(StreamConnection connection)
+    public void Remove(StreamConnection connection)
     {
         lock (_gate)
         {
@@ -172,7 +172,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
             {
                 _sweep?.Dispose();
                 _sweep = null;
-                _arrivals.Clear();
+                _recentlyAccepted.Clear();
             }
         }
     }
@@ -182,7 +182,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            connection.CheckTimeouts(IsExtra(connection));
+            connection.CheckTimeouts(IsRedundant(connection));
         }
     }
 
@@ -237,30 +237,30 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
-    private bool IsExtra(StreamConnection connection)
+    private bool IsRedundant(StreamConnection connection)
     {
         lock (_gate)
         {
-            return !connection.Peer.IsNone && !IsUsedFor(connection, connection.Peer) && !IsUsedFor(connection, connection.Dialled);
+            return !connection.Peer.IsNone && !IsSelectedFor(connection, connection.Peer) && !IsSelectedFor(connection, connection.Dialled);
         }
     }
 
-    private bool IsUsedFor(StreamConnection connection, in NodeEndpoint peer) =>
-        _used.TryGetValue(peer, out var used) && used == connection;
+    private bool IsSelectedFor(StreamConnection connection, in NodeEndpoint peer) =>
+        _selected.TryGetValue(peer, out var selected) && selected == connection;
 
-    private void Release(StreamConnection connection, NodeEndpoint peer)
+    private void Deselect(StreamConnection connection, NodeEndpoint peer)
     {
-        if (!IsUsedFor(connection, peer))
+        if (!IsSelectedFor(connection, peer))
         {
             return;
         }
 
-        _used.Remove(peer);
+        _selected.Remove(peer);
         foreach (var other in _running.Keys)
         {
             if (other != connection && other.IsOpen && (other.Peer == peer || other.Dialled == peer))
             {
-                _used.Add(peer, other);
+                _selected.Add(peer, other);
                 return;
             }
         }

@@ -24,25 +24,25 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
     private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The pause after a receive error, so that a persistent error does not cause a busy loop.</summary>
-    private static readonly TimeSpan ErrorPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ErrorDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly ConcurrentDictionary<NodeEndpoint, SocketAddress> _addresses = new();
-    private readonly bool _hasBatches = SegmentOffload.TryEnable(socket);
-    private int _cached;
+    private readonly bool _supportsBatching = SegmentOffload.TryEnable(socket);
+    private int _cachedCount;
 
     /// <summary>
     /// Receives datagrams and passes them to the sink until cancelled. Errors do not end the loop. The loop has a dedicated thread, because an asynchronous
     /// receive would wake three threads per datagram. They are the socket polling thread, a pool thread for the continuation, and another pool thread that
     /// looks for more work.
     /// </summary>
-    public Task ReceiveAsync(ITransportSink sink, CancellationToken cancellationToken)
+    public Task RunReceiveLoopAsync(ITransportSink sink, CancellationToken cancellationToken)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         new Thread(() =>
         {
             using (cancellationToken.UnsafeRegister(static link => ((DatagramLink)link!).WakeReceiver(), this))
             {
-                Receive(sink, cancellationToken);
+                ReceiveLoop(sink, cancellationToken);
             }
 
             ended.SetResult();
@@ -51,7 +51,7 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
         return ended.Task;
     }
 
-    private void Receive(ITransportSink sink, CancellationToken cancellationToken)
+    private void ReceiveLoop(ITransportSink sink, CancellationToken cancellationToken)
     {
         var buffer = GC.AllocateUninitializedArray<byte>(ReceiveBufferSize);
         var from = new SocketAddress(socket.AddressFamily);
@@ -59,9 +59,9 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
         {
             try
             {
-                if (!socket.Poll(sink.ReceiveTimeout(WakeTimeout), SelectMode.SelectRead))
+                if (!socket.Poll(sink.GetReceiveTimeout(WakeTimeout), SelectMode.SelectRead))
                 {
-                    sink.OnQuiet();
+                    sink.OnReceiveTimeout();
                     continue;
                 }
 
@@ -72,8 +72,8 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
 
                 from.Size = SocketAddress.GetMaximumAddressSize(socket.AddressFamily);
                 int length, size;
-                length = _hasBatches ? SegmentOffload.Receive(socket, buffer, from, out size) : size = socket.ReceiveFrom(buffer, SocketFlags.None, from);
-                counters.DatagramsIn.Add(CountOf(length, size));
+                length = _supportsBatching ? SegmentOffload.Receive(socket, buffer, from, out size) : size = socket.ReceiveFrom(buffer, SocketFlags.None, from);
+                counters.DatagramsIn.Add(GetDatagramCount(length, size));
                 counters.DatagramBytesIn.Add(length);
                 if (SocketAddressFormat.TryRead(from, out var sender) && admits?.Invoke(sender) != false)
                 {
@@ -86,7 +86,7 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
             catch (Exception)
             {
                 counters.DatagramReceiveErrors.Add();
-                cancellationToken.WaitHandle.WaitOne(ErrorPause);
+                cancellationToken.WaitHandle.WaitOne(ErrorDelay);
             }
         }
     }
@@ -94,19 +94,19 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
     /// <summary>Sends an empty datagram to the socket itself, which ends the receiver's wait.</summary>
     private void WakeReceiver()
     {
-        var own = (IPEndPoint)socket.LocalEndPoint!;
-        if (own.Address.Equals(IPAddress.Any))
+        var local = (IPEndPoint)socket.LocalEndPoint!;
+        if (local.Address.Equals(IPAddress.Any))
         {
-            own = new IPEndPoint(IPAddress.Loopback, own.Port);
+            local = new IPEndPoint(IPAddress.Loopback, local.Port);
         }
-        else if (own.Address.Equals(IPAddress.IPv6Any))
+        else if (local.Address.Equals(IPAddress.IPv6Any))
         {
-            own = new IPEndPoint(IPAddress.IPv6Loopback, own.Port);
+            local = new IPEndPoint(IPAddress.IPv6Loopback, local.Port);
         }
 
         try
         {
-            socket.SendTo([], own);
+            socket.SendTo([], local);
         }
         catch (SocketException)
         {
@@ -118,7 +118,7 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
     {
         try
         {
-            socket.SendTo(packet, SocketFlags.None, AddressOf(to));
+            socket.SendTo(packet, SocketFlags.None, GetSocketAddress(to));
             counters.DatagramsOut.Add();
             counters.DatagramBytesOut.Add(packet.Length);
             return true;
@@ -150,7 +150,7 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
     {
         try
         {
-            if (!_hasBatches || !SegmentOffload.TrySend(socket, AddressOf(to), packets, size))
+            if (!_supportsBatching || !SegmentOffload.TrySend(socket, GetSocketAddress(to), packets, size))
             {
                 return false;
             }
@@ -160,25 +160,25 @@ internal sealed class DatagramLink(Socket socket, TransportCounters counters, Pr
             return false;
         }
 
-        counters.DatagramsOut.Add(CountOf(packets.Length, size));
+        counters.DatagramsOut.Add(GetDatagramCount(packets.Length, size));
         counters.DatagramBytesOut.Add(packets.Length);
         return true;
     }
 
     /// <summary>Gets the number of datagrams in a batch.</summary>
-    private static int CountOf(int length, int size) => length <= size ? 1 : (length + size - 1) / size;
+    private static int GetDatagramCount(int length, int size) => length <= size ? 1 : (length + size - 1) / size;
 
-    private SocketAddress AddressOf(in NodeEndpoint to)
+    private SocketAddress GetSocketAddress(in NodeEndpoint to)
     {
         if (_addresses.TryGetValue(to, out var address))
         {
             return address;
         }
 
-        if (Interlocked.Increment(ref _cached) > MaxCachedAddresses)
+        if (Interlocked.Increment(ref _cachedCount) > MaxCachedAddresses)
         {
             _addresses.Clear();
-            Volatile.Write(ref _cached, 1);
+            Volatile.Write(ref _cachedCount, 1);
         }
 
         return _addresses.GetOrAdd(to, SocketAddressFormat.Create(to, socket.AddressFamily));

@@ -27,7 +27,7 @@ internal sealed class FrameDecoder(int maxFrameSize) : IDisposable
     public bool IsEmpty => _start == _end;
 
     /// <summary>Gets the memory to receive into next. Invalidates the packets that <see cref="TryRead"/> has returned.</summary>
-    public Memory<byte> GetFree()
+    public Memory<byte> GetMemory()
     {
         if (IsEmpty)
         {

@@ -23,47 +23,47 @@ internal enum EnqueueResult
 internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : IValueTaskSource
 {
     private const int InitialSize = 4 * 1024;
-    private const int LargestInitialSize = 128 * 1024;
+    private const int MaxInitialSize = 128 * 1024;
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiter> _waiters = new();
     private ManualResetValueTaskSourceCore<bool> _wake = new() { RunContinuationsAsynchronously = true };
-    private bool _writerWaits;
-    private bool _borrows;
+    private bool _isWriterWaiting;
+    private bool _isWriterInline;
     private byte[] _pending = [];
     private int _pendingLength;
     private byte[] _inFlight = [];
     private int _inFlightLength;
-    private int _bulk;
-    private int _bulkInFlight;
-    private bool _bulkWaits;
+    private int _bulkPendingBytes;
+    private int _bulkInFlightBytes;
+    private bool _isBulkSenderWaiting;
     private bool _closed;
     private bool _aborted;
 
     /// <summary>Copies a frame into the queue if there is room and no other sender waits.</summary>
     /// <param name="packet">The packet.</param>
-    /// <param name="held">True to queue the frame without waking the writer. <see cref="Flush"/>, or the next frame without this flag, wakes it.</param>
-    public EnqueueResult TryEnqueue(ReadOnlySpan<byte> packet, bool held = false)
+    /// <param name="deferFlush">True to queue the frame without waking the writer. <see cref="Flush"/>, or the next frame without this flag, wakes it.</param>
+    public EnqueueResult TryEnqueue(ReadOnlySpan<byte> packet, bool deferFlush = false)
     {
         lock (_gate)
         {
-            return TryEnqueueLocked(packet, held);
+            return TryEnqueueLocked(packet, deferFlush);
         }
     }
 
     /// <summary>
     /// Copies a bulk frame into the queue as <see cref="TryEnqueue"/> does, unless bulk frames have used up their share. If the frame is refused,
-    /// <see cref="HasRoomForBulk"/> indicates when to try again.
+    /// <see cref="TryTakeBulkNotification"/> indicates when to try again.
     /// </summary>
     public EnqueueResult TryEnqueueBulk(ReadOnlySpan<byte> packet)
     {
         lock (_gate)
         {
             var size = FrameFormat.LengthSize + packet.Length;
-            var fits = _bulk + _bulkInFlight is var queued && (queued == 0 || queued + size <= bulkShare);
-            var result = _closed || fits ? TryEnqueueLocked(packet, held: false) : EnqueueResult.Full;
-            _bulkWaits = result == EnqueueResult.Full;
-            _bulk += result == EnqueueResult.Queued ? size : 0;
+            var fits = _bulkPendingBytes + _bulkInFlightBytes is var queued && (queued == 0 || queued + size <= bulkShare);
+            var result = _closed || fits ? TryEnqueueLocked(packet, deferFlush: false) : EnqueueResult.Full;
+            _isBulkSenderWaiting = result == EnqueueResult.Full;
+            _bulkPendingBytes += result == EnqueueResult.Queued ? size : 0;
             return result;
         }
     }
@@ -72,13 +72,13 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     /// Whether the latest bulk frame was refused, so that its sender must be notified to try again. Returns true at most once per refusal. The writer calls
     /// this after each write, because a write frees space.
     /// </summary>
-    public bool HasRoomForBulk()
+    public bool TryTakeBulkNotification()
     {
         lock (_gate)
         {
-            var waits = _bulkWaits;
-            _bulkWaits = false;
-            return waits && !_closed;
+            var wasWaiting = _isBulkSenderWaiting;
+            _isBulkSenderWaiting = false;
+            return wasWaiting && !_closed;
         }
     }
 
@@ -90,13 +90,13 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     {
         lock (_gate)
         {
-            if (!_writerWaits || _pendingLength == 0)
+            if (!_isWriterWaiting || _pendingLength == 0)
             {
                 return;
             }
 
-            _writerWaits = false;
-            _borrows = true;
+            _isWriterWaiting = false;
+            _isWriterInline = true;
             _wake.RunContinuationsAsynchronously = false;
         }
 
@@ -107,13 +107,13 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     /// Whether the writer is running inline on a thread that called <see cref="Flush"/>, and more frames are waiting. If so, the writer must move to another
     /// thread, because the flushing thread's own frames have been written. Returns true at most once per flush.
     /// </summary>
-    public bool HasMoreForBorrowedThread()
+    public bool ShouldWriterYield()
     {
         lock (_gate)
         {
-            var borrows = _borrows;
-            _borrows = false;
-            return borrows && (_pendingLength > 0 || _bulkWaits);
+            var wasInline = _isWriterInline;
+            _isWriterInline = false;
+            return wasInline && (_pendingLength > 0 || _isBulkSenderWaiting);
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         LinkedListNode<Waiter> waiter;
         lock (_gate)
         {
-            var result = TryEnqueueLocked(packet.Span, held: false);
+            var result = TryEnqueueLocked(packet.Span, deferFlush: false);
             if (result != EnqueueResult.Full)
             {
                 return new ValueTask<EnqueueResult>(result);
@@ -148,7 +148,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
 
             _wake.Reset();
             _wake.RunContinuationsAsynchronously = true;
-            _writerWaits = true;
+            _isWriterWaiting = true;
             return new ValueTask(this, _wake.Version);
         }
     }
@@ -170,8 +170,8 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         lock (_gate)
         {
             Free(ref _inFlight, ref _inFlightLength);
-            _bulkInFlight = 0;
-            Admit();
+            _bulkInFlightBytes = 0;
+            AdmitWaiters();
         }
     }
 
@@ -183,7 +183,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
             _closed = true;
             foreach (var waiter in _waiters)
             {
-                waiter.Done.TrySetResult(EnqueueResult.Closed);
+                waiter.Completion.TrySetResult(EnqueueResult.Closed);
             }
 
             _waiters.Clear();
@@ -199,7 +199,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
             _closed = _aborted = true;
             foreach (var waiter in _waiters)
             {
-                waiter.Done.TrySetException(new IOException($"The connection ended before the frame was queued: {error.Message}", error));
+                waiter.Completion.TrySetException(new IOException($"The connection ended before the frame was queued: {error.Message}", error));
             }
 
             _waiters.Clear();
@@ -245,7 +245,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         length = 0;
     }
 
-    private EnqueueResult TryEnqueueLocked(ReadOnlySpan<byte> packet, bool held)
+    private EnqueueResult TryEnqueueLocked(ReadOnlySpan<byte> packet, bool deferFlush)
     {
         if (_closed)
         {
@@ -258,7 +258,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         }
 
         Append(packet);
-        if (!held)
+        if (!deferFlush)
         {
             Wake();
         }
@@ -281,7 +281,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         if (needed > _pending.Length)
         {
             // A new buffer starts at the size of the batch that is being written, because the next batch is probably similar.
-            var grown = ArrayPool<byte>.Shared.Rent(Math.Max(needed, Math.Max(Math.Clamp(_inFlightLength, InitialSize, LargestInitialSize), _pending.Length * 2)));
+            var grown = ArrayPool<byte>.Shared.Rent(Math.Max(needed, Math.Max(Math.Clamp(_inFlightLength, InitialSize, MaxInitialSize), _pending.Length * 2)));
             var length = _pendingLength;
             _pending.AsSpan(0, length).CopyTo(grown);
             Free(ref _pending, ref _pendingLength);
@@ -296,26 +296,26 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     private ReadOnlyMemory<byte> TakeLocked()
     {
         (_inFlight, _inFlightLength, _pending, _pendingLength) = (_pending, _pendingLength, [], 0);
-        (_bulkInFlight, _bulk) = (_bulk, 0);
+        (_bulkInFlightBytes, _bulkPendingBytes) = (_bulkPendingBytes, 0);
         return _inFlight.AsMemory(0, _inFlightLength);
     }
 
-    private void Admit()
+    private void AdmitWaiters()
     {
         while (!_closed && _waiters.First is { } first && HasRoom(first.Value.Packet.Length))
         {
             Append(first.Value.Packet.Span);
             Wake();
             _waiters.RemoveFirst();
-            first.Value.Done.TrySetResult(EnqueueResult.Queued);
+            first.Value.Completion.TrySetResult(EnqueueResult.Queued);
         }
     }
 
     private void Wake()
     {
-        if (_writerWaits)
+        if (_isWriterWaiting)
         {
-            _writerWaits = false;
+            _isWriterWaiting = false;
             _wake.SetResult(true);
         }
     }
@@ -328,7 +328,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
             queue.Cancel(node, token);
         }, (this, waiter)))
         {
-            return await waiter.Value.Done.Task.ConfigureAwait(false);
+            return await waiter.Value.Completion.Task.ConfigureAwait(false);
         }
     }
 
@@ -340,14 +340,14 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
             if (waiter.List is not null)
             {
                 _waiters.Remove(waiter);
-                waiter.Value.Done.TrySetCanceled(cancellationToken);
-                Admit();
+                waiter.Value.Completion.TrySetCanceled(cancellationToken);
+                AdmitWaiters();
             }
         }
     }
 
     private sealed record Waiter(ReadOnlyMemory<byte> Packet)
     {
-        public TaskCompletionSource<EnqueueResult> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<EnqueueResult> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -16,7 +16,7 @@ internal interface IByteLink : IDisposable
     /// The node that the other side has identified itself as. All packets on the link must come from it. If this kind of link does not identify nodes, the
     /// property has the default value.
     /// </summary>
-    NodeId Peer => default;
+    NodeId RemoteNode => default;
 
     /// <summary>Receives bytes. Returns 0 when the peer will send no more.</summary>
     ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken);

@@ -10,12 +10,12 @@ internal interface ITransportSink
 
     /// <summary>
     /// Gets how long the datagram receive thread may wait for the next datagram, up to <paramref name="longest"/>. The thread asks before each wait, and calls
-    /// <see cref="OnQuiet"/> if no datagram arrives in that time. The sink can then run its timed work on that thread, instead of waking another one.
+    /// <see cref="OnReceiveTimeout"/> if no datagram arrives in that time. The sink can then run its timed work on that thread, instead of waking another one.
     /// </summary>
-    TimeSpan ReceiveTimeout(TimeSpan longest) => longest;
+    TimeSpan GetReceiveTimeout(TimeSpan longest) => longest;
 
-    /// <summary>Called when no datagram arrived within the time that <see cref="ReceiveTimeout"/> returned.</summary>
-    void OnQuiet()
+    /// <summary>Called when no datagram arrived within the time that <see cref="GetReceiveTimeout"/> returned.</summary>
+    void OnReceiveTimeout()
     {
         // Optional: only the pump, which runs the membership engine, has timed work.
     }
@@ -36,7 +36,7 @@ internal interface ITransportSink
     /// Called when a connection has room again after <see cref="ITransportConnection.TrySendBulk"/> returned false. Runs on the thread that writes to the
     /// connection.
     /// </summary>
-    void OnRoom(ITransportConnection connection)
+    void OnSendSpaceAvailable(ITransportConnection connection)
     {
         // Optional: only senders of bulk data need it.
     }
@@ -86,7 +86,7 @@ internal interface ITransportConnection
     /// <summary>
     /// Queues a frame as <see cref="TrySend"/> does, but does not start a write. Call <see cref="Flush"/> afterwards, so that several frames share one write.
     /// </summary>
-    bool TryHold(ReadOnlySpan<byte> packet) => TrySend(packet);
+    bool TrySendWithoutFlush(ReadOnlySpan<byte> packet) => TrySend(packet);
 
     /// <summary>Writes the queued frames, on this thread if no other thread is writing.</summary>
     void Flush()
@@ -106,7 +106,7 @@ internal interface ITransportConnection
 
     /// <summary>
     /// Queues a frame as <see cref="TrySend"/> does, but within the limited share of the queue that bulk data may use. Urgent frames therefore never wait
-    /// behind more bulk data than that share. If this returns false, <see cref="ITransportSink.OnRoom"/> is called later, unless the connection has ended.
+    /// behind more bulk data than that share. If this returns false, <see cref="ITransportSink.OnSendSpaceAvailable"/> is called later, unless the connection has ended.
     /// </summary>
     bool TrySendBulk(ReadOnlySpan<byte> packet) => TrySend(packet);
 
@@ -138,13 +138,13 @@ internal interface ITransport : IAsyncDisposable
     /// <summary>Does what <see cref="TrySendDatagrams"/> does, with one call for each datagram.</summary>
     static bool TrySendEach(ITransport transport, in NodeEndpoint to, ReadOnlySpan<byte> packets, int size)
     {
-        var areSent = true;
+        var allSent = true;
         for (var start = 0; start < packets.Length; start += size)
         {
-            areSent &= transport.TrySendDatagram(to, packets[start..Math.Min(start + size, packets.Length)]);
+            allSent &= transport.TrySendDatagram(to, packets[start..Math.Min(start + size, packets.Length)]);
         }
 
-        return areSent;
+        return allSent;
     }
 
     /// <summary>Queues a frame for a peer, and dials when there is no connection. Returns false when the queue is full.</summary>
@@ -154,7 +154,7 @@ internal interface ITransport : IAsyncDisposable
     /// Queues a frame as <see cref="TrySendFrame"/> does, but does not start a write. Call <see cref="Flush"/> afterwards, so that several frames share one
     /// write.
     /// </summary>
-    bool TryHoldFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet);
+    bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet);
 
     /// <summary>
     /// Writes the frames that are queued for a peer, on this thread if no other thread is writing. Waking another thread would take longer than a small

@@ -11,5 +11,5 @@ internal sealed class LinkRefusedException(HttpStatusCode status, Exception? inn
     public HttpStatusCode Status => status;
 
     /// <summary>Whether the server refused the token.</summary>
-    public bool IsAboutToken => status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
+    public bool IsTokenRefused => status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
 }

@@ -52,7 +52,7 @@ internal static class PortBinder
                 listener.Dispose();
                 if (options.BindEndpoint.Port != 0 || attempt == MaxAttempts || error.SocketErrorCode != SocketError.AddressAlreadyInUse)
                 {
-                    throw Explain("UDP", endpoint, error);
+                    throw CreateBindException("UDP", endpoint, error);
                 }
             }
         }
@@ -73,7 +73,7 @@ internal static class PortBinder
         catch (SocketException error)
         {
             socket?.Dispose();
-            throw Explain("TCP", endpoint, error);
+            throw CreateBindException("TCP", endpoint, error);
         }
     }
 
@@ -133,7 +133,7 @@ internal static class PortBinder
         }
     }
 
-    private static GossipBindException Explain(string protocol, NodeEndpoint endpoint, SocketException error)
+    private static GossipBindException CreateBindException(string protocol, NodeEndpoint endpoint, SocketException error)
     {
         var reason = error.SocketErrorCode switch
         {

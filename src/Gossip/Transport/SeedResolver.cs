@@ -23,7 +23,7 @@ internal sealed record ServiceTarget(string Host, ushort Port, IReadOnlyList<IPA
 internal sealed class LookupException(string problem, Exception? cause = null) : Exception(problem, cause);
 
 /// <summary>Resolves a seed address to all of its endpoints. DNS records can change, so each join attempt resolves the address again.</summary>
-internal sealed class SeedResolver(HostLookup? lookup = null, ServiceLookup? services = null)
+internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup? serviceLookup = null)
 {
     /// <summary>
     /// The largest number of endpoints that are used for one address. A DNS answer can hold thousands, but this many seeds are enough to discover all
@@ -31,8 +31,8 @@ internal sealed class SeedResolver(HostLookup? lookup = null, ServiceLookup? ser
     /// </summary>
     public const int MaxEndpoints = 256;
 
-    private readonly HostLookup _lookup = lookup ?? System.Net.Dns.GetHostAddressesAsync;
-    private readonly ServiceLookup _services = services ?? ((_, _) => throw new LookupException("this node has no DNS client"));
+    private readonly HostLookup _hostLookup = hostLookup ?? System.Net.Dns.GetHostAddressesAsync;
+    private readonly ServiceLookup _serviceLookup = serviceLookup ?? ((_, _) => throw new LookupException("this node has no DNS client"));
 
     /// <summary>
     /// Resolves an address to its distinct endpoints, in the order in which to try them. The IPv4 and IPv6 addresses of a name alternate.
@@ -58,14 +58,14 @@ internal sealed class SeedResolver(HostLookup? lookup = null, ServiceLookup? ser
         NodeEndpoint[] endpoints;
         try
         {
-            endpoints = [.. Endpoints(await _lookup(address.Host, cancellationToken).ConfigureAwait(false), port).Take(MaxEndpoints)];
+            endpoints = [.. Endpoints(await _hostLookup(address.Host, cancellationToken).ConfigureAwait(false), port).Take(MaxEndpoints)];
         }
         catch (Exception error) when (error is SocketException or LookupException)
         {
-            throw UnknownHost(address, error);
+            throw CreateUnknownHostException(address, error);
         }
 
-        return endpoints.Length == 0 ? throw UnknownHost(address, null)
+        return endpoints.Length == 0 ? throw CreateUnknownHostException(address, null)
             : address.Web is null ? endpoints
             : [.. endpoints.Select(endpoint => endpoint with { Web = address.Web })];
     }
@@ -74,42 +74,42 @@ internal sealed class SeedResolver(HostLookup? lookup = null, ServiceLookup? ser
     {
         try
         {
-            var targets = await _services(address.Host, cancellationToken).ConfigureAwait(false);
+            var targets = await _serviceLookup(address.Host, cancellationToken).ConfigureAwait(false);
             var found = await Task.WhenAll(targets.Take(MaxEndpoints).Select(target => ResolveTargetAsync(address.Web, target, cancellationToken))).ConfigureAwait(false);
             NodeEndpoint[] endpoints = [.. found.SelectMany(static target => target.Endpoints).Distinct().Take(MaxEndpoints)];
             return endpoints.Length > 0 ? endpoints
-                : throw UnknownService(address, found.Select(static target => target.Problem).FirstOrDefault(static problem => problem is not null));
+                : throw CreateUnknownServiceException(address, found.Select(static target => target.Problem).FirstOrDefault(static problem => problem is not null));
         }
         catch (LookupException error)
         {
-            throw UnknownService(address, error);
+            throw CreateUnknownServiceException(address, error);
         }
     }
 
     /// <summary>Resolves one target. A target without an address does not fail the whole lookup, because its node may just be starting or stopping.</summary>
-    private async Task<Target> ResolveTargetAsync(WebAddress? web, ServiceTarget target, CancellationToken cancellationToken)
+    private async Task<TargetResult> ResolveTargetAsync(WebAddress? web, ServiceTarget target, CancellationToken cancellationToken)
     {
         if (web is not null)
         {
-            return web.TryMoveTo(target.Host, target.Port, out var moved)
-                ? new Target([NodeEndpoint.From(moved)], null)
-                : new Target([], new LookupException($"the target '{target.Host}:{target.Port}' does not form a valid URL"));
+            return web.TryWithHostAndPort(target.Host, target.Port, out var moved)
+                ? new TargetResult([NodeEndpoint.From(moved)], null)
+                : new TargetResult([], new LookupException($"the target '{target.Host}:{target.Port}' does not form a valid URL"));
         }
 
         if (target.Port == 0 || HostAndPort.CheckName(target.Host) is not null)
         {
-            return new Target([], new LookupException($"the target '{target.Host}:{target.Port}' cannot be dialled"));
+            return new TargetResult([], new LookupException($"the target '{target.Host}:{target.Port}' cannot be dialled"));
         }
 
         try
         {
-            var addresses = target.Addresses.Count > 0 ? target.Addresses : await _lookup(target.Host, cancellationToken).ConfigureAwait(false);
+            var addresses = target.Addresses.Count > 0 ? target.Addresses : await _hostLookup(target.Host, cancellationToken).ConfigureAwait(false);
             NodeEndpoint[] endpoints = [.. Endpoints(addresses, target.Port)];
-            return new Target(endpoints, endpoints.Length > 0 ? null : new LookupException($"the target '{target.Host}' has no address"));
+            return new TargetResult(endpoints, endpoints.Length > 0 ? null : new LookupException($"the target '{target.Host}' has no address"));
         }
         catch (Exception error) when (error is SocketException or LookupException)
         {
-            return new Target([], new LookupException($"the target '{target.Host}' has no address: {error.Message}", error));
+            return new TargetResult([], new LookupException($"the target '{target.Host}' has no address: {error.Message}", error));
         }
     }
 
@@ -137,13 +137,13 @@ internal sealed class SeedResolver(HostLookup? lookup = null, ServiceLookup? ser
         }
     }
 
-    private static SeedUnresolvableException UnknownHost(GossipAddress address, Exception? error) => new(
-        $"The host name '{address.Host}' of seed '{address}' has no address. Check its spelling, and the DNS settings of this host" + Describe(error), error);
+    private static SeedUnresolvableException CreateUnknownHostException(GossipAddress address, Exception? error) => new(
+        $"The host name '{address.Host}' of seed '{address}' has no address. Check its spelling, and the DNS settings of this host" + FormatCause(error), error);
 
-    private static SeedUnresolvableException UnknownService(GossipAddress address, Exception? error) => new(
-        $"The service '{address.Host}' of seed '{address}' does not resolve to any node. Check its spelling, and whether DNS has SRV records for it (dig {address.Host} SRV)" + Describe(error), error);
+    private static SeedUnresolvableException CreateUnknownServiceException(GossipAddress address, Exception? error) => new(
+        $"The service '{address.Host}' of seed '{address}' does not resolve to any node. Check its spelling, and whether DNS has SRV records for it (dig {address.Host} SRV)" + FormatCause(error), error);
 
-    private static string Describe(Exception? error) => error is null ? "." : $" (the lookup failed: {error.Message.TrimEnd('.')}).";
+    private static string FormatCause(Exception? error) => error is null ? "." : $" (the lookup failed: {error.Message.TrimEnd('.')}).";
 
-    private sealed record Target(IReadOnlyList<NodeEndpoint> Endpoints, LookupException? Problem);
+    private sealed record TargetResult(IReadOnlyList<NodeEndpoint> Endpoints, LookupException? Problem);
 }

@@ -31,8 +31,8 @@ internal static unsafe partial class SegmentOffload
             _ = socket.GetRawSocketOption(UdpLevel, UdpSegment, stackalloc byte[sizeof(int)]);
 
             // This trial call throws if the C library cannot be loaded, as in a statically linked program.
-            Message none = default;
-            _ = ReceiveMessage(socket.SafeHandle, &none, Peek | DoNotWait);
+            Message emptyMessage = default;
+            _ = ReceiveMessage(socket.SafeHandle, &emptyMessage, Peek | DoNotWait);
             socket.SetRawSocketOption(UdpLevel, UdpGro, BitConverter.GetBytes(1));
             return true;
         }
@@ -45,11 +45,11 @@ internal static unsafe partial class SegmentOffload
     /// <summary>Sends datagrams of <paramref name="size"/> bytes each. The last one may be shorter. Returns false when none was sent.</summary>
     public static bool TrySend(Socket socket, SocketAddress to, ReadOnlySpan<byte> datagrams, int size)
     {
-        var option = new ControlMessage { Length = ControlMessage.HeaderSize + sizeof(ushort), Level = UdpLevel, Type = UdpSegment, Value = size };
+        var control = new ControlMessage { Length = ControlMessage.HeaderSize + sizeof(ushort), Level = UdpLevel, Type = UdpSegment, Value = size };
         fixed (byte* address = to.Buffer.Span, data = datagrams)
         {
-            var vector = new Vector { Data = data, Length = datagrams.Length };
-            var message = new Message { Address = address, AddressLength = to.Size, Vectors = &vector, VectorCount = 1, Control = &option, ControlLength = sizeof(ControlMessage) };
+            var vector = new IoVector { Data = data, Length = datagrams.Length };
+            var message = new Message { Address = address, AddressLength = to.Size, Vectors = &vector, VectorCount = 1, Control = &control, ControlLength = sizeof(ControlMessage) };
             return SendMessage(socket.SafeHandle, &message, 0) >= 0;
         }
     }
@@ -63,11 +63,11 @@ internal static unsafe partial class SegmentOffload
     /// <exception cref="SocketException">Nothing was received.</exception>
     public static int Receive(Socket socket, Span<byte> buffer, SocketAddress from, out int size)
     {
-        ControlMessage option = default;
+        ControlMessage control = default;
         fixed (byte* address = from.Buffer.Span, data = buffer)
         {
-            var vector = new Vector { Data = data, Length = buffer.Length };
-            var message = new Message { Address = address, AddressLength = from.Size, Vectors = &vector, VectorCount = 1, Control = &option, ControlLength = sizeof(ControlMessage) };
+            var vector = new IoVector { Data = data, Length = buffer.Length };
+            var message = new Message { Address = address, AddressLength = from.Size, Vectors = &vector, VectorCount = 1, Control = &control, ControlLength = sizeof(ControlMessage) };
             var length = (int)ReceiveMessage(socket.SafeHandle, &message, 0);
             if (length < 0)
             {
@@ -75,7 +75,7 @@ internal static unsafe partial class SegmentOffload
             }
 
             from.Size = message.AddressLength;
-            size = option is { Level: UdpLevel, Type: UdpGro, Value: > 0 } ? option.Value : length;
+            size = control is { Level: UdpLevel, Type: UdpGro, Value: > 0 } ? control.Value : length;
             return length;
         }
     }
@@ -92,7 +92,7 @@ internal static unsafe partial class SegmentOffload
     {
         public byte* Address;
         public int AddressLength;
-        public Vector* Vectors;
+        public IoVector* Vectors;
         public long VectorCount;
         public ControlMessage* Control;
         public long ControlLength;
@@ -101,7 +101,7 @@ internal static unsafe partial class SegmentOffload
 
     /// <summary><c>struct iovec</c> of the C library.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    private struct Vector
+    private struct IoVector
     {
         public byte* Data;
         public long Length;

@@ -8,7 +8,7 @@ namespace Gossip.Transport;
 internal sealed class SocketLink : IByteLink
 {
     private readonly Socket _socket;
-    private bool _heard;
+    private bool _hasStartedReading;
 
     /// <summary>Takes ownership of a connected socket.</summary>
     /// <exception cref="SocketException">The peer has already disconnected.</exception>
@@ -30,7 +30,7 @@ internal sealed class SocketLink : IByteLink
     public NodeEndpoint RemoteEndpoint { get; }
 
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) =>
-        _heard ? _socket.ReceiveAsync(buffer, SocketFlags.None, cancellationToken) : ReceiveFirstAsync(buffer, cancellationToken);
+        _hasStartedReading ? _socket.ReceiveAsync(buffer, SocketFlags.None, cancellationToken) : ReceiveFirstAsync(buffer, cancellationToken);
 
     public async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
@@ -54,27 +54,27 @@ internal sealed class SocketLink : IByteLink
     /// </summary>
     private async ValueTask<int> ReceiveFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        _heard = true;
+        _hasStartedReading = true;
         var count = 0;
-        int more;
+        int bytesRead;
         do
         {
-            more = await _socket.ReceiveAsync(buffer[count..], SocketFlags.None, cancellationToken).ConfigureAwait(false);
-            count += more;
+            bytesRead = await _socket.ReceiveAsync(buffer[count..], SocketFlags.None, cancellationToken).ConfigureAwait(false);
+            count += bytesRead;
         }
-        while (more > 0 && TlsRecord.MayBegin(buffer.Span[..count]));
+        while (bytesRead > 0 && TlsRecord.IsPartialHeader(buffer.Span[..count]));
 
-        if (!TlsRecord.BeginsInPlaceOfFrame(buffer.Span[..count]))
+        if (!TlsRecord.IsRecordInsteadOfFrame(buffer.Span[..count]))
         {
             return count;
         }
 
-        if (TlsRecord.IsHello(buffer.Span))
+        if (TlsRecord.IsHandshake(buffer.Span))
         {
-            await SendAsync(TlsRecord.NoTls, cancellationToken).ConfigureAwait(false);
+            await SendAsync(TlsRecord.NoTlsReply, cancellationToken).ConfigureAwait(false);
         }
 
-        throw TlsRefusedException.NoTlsHere(RemoteEndpoint);
+        throw TlsRefusedException.LocalHasNoTls(RemoteEndpoint);
     }
 }
 

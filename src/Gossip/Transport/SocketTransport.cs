@@ -8,7 +8,7 @@ namespace Gossip.Transport;
 internal sealed class SocketTransport : ITransport
 {
     /// <summary>The pause after a failed accept, for example when the process has no free file descriptors.</summary>
-    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The minimum interval between reports of failed accepts. Without it, there could be ten reports a second.</summary>
     private static readonly TimeSpan AcceptReportPeriod = TimeSpan.FromMinutes(1);
@@ -16,8 +16,8 @@ internal sealed class SocketTransport : ITransport
     private readonly Lock _gate = new();
     private readonly TransportOptions _options;
     private readonly Socket? _listener;
-    private readonly Socket? _datagrams;
-    private readonly DatagramLink? _link;
+    private readonly Socket? _udpSocket;
+    private readonly DatagramLink? _datagramLink;
     private readonly CancellationTokenSource _stop = new();
     private ITransportSink? _sink;
     private ConnectionTable? _table;
@@ -28,14 +28,14 @@ internal sealed class SocketTransport : ITransport
     {
         _options = options;
         _listener = bound.Listener;
-        _datagrams = bound.Datagrams;
-        _link = _datagrams is null ? null : new DatagramLink(_datagrams, Counters, options.Admits);
-        LocalEndpoint = _listener is null ? NodeEndpoint.Nowhere : NodeEndpoint.From((IPEndPoint)_listener.LocalEndPoint!);
+        _udpSocket = bound.Datagrams;
+        _datagramLink = _udpSocket is null ? null : new DatagramLink(_udpSocket, Counters, options.Admits);
+        LocalEndpoint = _listener is null ? NodeEndpoint.NotListening : NodeEndpoint.From((IPEndPoint)_listener.LocalEndPoint!);
     }
 
     public NodeEndpoint LocalEndpoint { get; }
 
-    public bool StreamOnly => _link is null;
+    public bool StreamOnly => _datagramLink is null;
 
     public TransportCounters Counters { get; } = new();
 
@@ -57,7 +57,7 @@ internal sealed class SocketTransport : ITransport
 
             _sink = sink;
             _table = new ConnectionTable(sink, _options, Counters);
-            var receiving = _link is null ? Task.CompletedTask : _link.ReceiveAsync(sink, _stop.Token);
+            var receiving = _datagramLink is null ? Task.CompletedTask : _datagramLink.RunReceiveLoopAsync(sink, _stop.Token);
             _loops = _listener is null ? receiving : Task.WhenAll(receiving, Task.Run(() => AcceptAsync(_listener)));
         }
     }
@@ -67,20 +67,20 @@ internal sealed class SocketTransport : ITransport
 
     /// <summary>Adds a link that was accepted elsewhere, for example by a web server.</summary>
     /// <param name="link">The link.</param>
-    /// <param name="reason">The error to close the connection with when <paramref name="closing"/> fires, or null for a graceful close.</param>
-    /// <param name="closing">Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.</param>
+    /// <param name="reason">The error to close the connection with when <paramref name="closeToken"/> fires, or null for a graceful close.</param>
+    /// <param name="closeToken">Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.</param>
     /// <returns>
     /// A task that completes when the connection has ended. Its result is false if the link was refused, because the transport is full or not running.
     /// </returns>
-    public Task<bool> Accept(IByteLink link, Exception? reason = null, CancellationToken closing = default)
+    public Task<bool> Accept(IByteLink link, Exception? reason = null, CancellationToken closeToken = default)
     {
-        var arrival = new ReadyLink(link);
+        var opening = new ReadyLink(link);
         if (_table is { } table)
         {
-            return table.Accept(arrival, reason, closing);
+            return table.Accept(opening, reason, closeToken);
         }
 
-        arrival.Dispose();
+        opening.Dispose();
         return Task.FromResult(false);
     }
 
@@ -93,9 +93,9 @@ internal sealed class SocketTransport : ITransport
             return false;
         }
 
-        if (_link is not null && to.HasSocket)
+        if (_datagramLink is not null && to.HasSocket)
         {
-            return _link.TrySend(to, packet, _sink ?? throw new InvalidOperationException("Call Start first."));
+            return _datagramLink.TrySend(to, packet, _sink ?? throw new InvalidOperationException("Call Start first."));
         }
 
         if (TrySendFrame(to, packet))
@@ -111,12 +111,12 @@ internal sealed class SocketTransport : ITransport
     /// The operating system may refuse a batch, for example because the network card cannot segment it. The datagrams are then sent one by one.
     /// </remarks>
     public bool TrySendDatagrams(in NodeEndpoint to, ReadOnlySpan<byte> packets, int size) =>
-        (size < packets.Length && size <= _options.MaxDatagramSize && to.HasSocket && _link?.TrySendBatch(to, packets, size) == true)
+        (size < packets.Length && size <= _options.MaxDatagramSize && to.HasSocket && _datagramLink?.TrySendBatch(to, packets, size) == true)
         || ITransport.TrySendEach(this, to, packets, size);
 
-    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryEnqueue(to, packet, held: false);
+    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryEnqueue(to, packet, deferFlush: false);
 
-    public bool TryHoldFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryEnqueue(to, packet, held: true);
+    public bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryEnqueue(to, packet, deferFlush: true);
 
     public void Flush(in NodeEndpoint to) => Table.Find(to)?.Flush();
 
@@ -145,14 +145,14 @@ internal sealed class SocketTransport : ITransport
         }
     }
 
-    private bool TryEnqueue(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool held)
+    private bool TryEnqueue(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush)
     {
         CheckFrameSize(packet.Length, _options);
         EnqueueResult result;
         do
         {
             // The connection table never returns a closed connection again, so the next iteration finds or dials another one.
-            result = Table.GetOrDial(to)?.TryEnqueue(packet, held) ?? EnqueueResult.Full;
+            result = Table.GetOrDial(to)?.TryEnqueue(packet, deferFlush) ?? EnqueueResult.Full;
         }
         while (result == EnqueueResult.Closed);
         return result == EnqueueResult.Queued;
@@ -178,7 +178,7 @@ internal sealed class SocketTransport : ITransport
             await _table.CloseAsync().ConfigureAwait(false);
         }
 
-        _datagrams?.Dispose();
+        _udpSocket?.Dispose();
         _stop.Dispose();
     }
 
@@ -186,7 +186,7 @@ internal sealed class SocketTransport : ITransport
 
     private async Task AcceptAsync(Socket listener)
     {
-        long? reported = null;
+        long? lastReportedAt = null;
         while (!_stop.IsCancellationRequested)
         {
             try
@@ -194,7 +194,7 @@ internal sealed class SocketTransport : ITransport
                 var socket = await listener.AcceptAsync(_stop.Token).ConfigureAwait(false);
                 if (IsAdmitted(socket))
                 {
-                    _ = Table.Accept(_options.CreateAccepted(socket));
+                    _ = Table.Accept(_options.AcceptedLinkFactory(socket));
                 }
                 else
                 {
@@ -212,13 +212,13 @@ internal sealed class SocketTransport : ITransport
             catch (Exception error)
             {
                 Counters.AcceptErrors.Add();
-                if (reported is not { } last || _options.TimeProvider.GetElapsedTime(last) >= AcceptReportPeriod)
+                if (lastReportedAt is not { } last || _options.TimeProvider.GetElapsedTime(last) >= AcceptReportPeriod)
                 {
-                    reported = _options.TimeProvider.GetTimestamp();
+                    lastReportedAt = _options.TimeProvider.GetTimestamp();
                     _sink!.OnAcceptFailed(error);
                 }
 
-                await Task.Delay(AcceptPause, _options.TimeProvider, _stop.Token)
+                await Task.Delay(AcceptRetryDelay, _options.TimeProvider, _stop.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -24,10 +24,10 @@ internal sealed class StreamConnection : ITransportConnection
     private object _peer;
     private Exception? _error;
     private bool _established;
-    private bool _sawFrame;
-    private bool _handling;
+    private bool _hasReceivedFrame;
+    private bool _isHandlingFrame;
     private long _openedAt = Never;
-    private long _activeAt = Never;
+    private long _lastActivityAt = Never;
     private long _writingSince = Never;
     private long _shutDownAt = Never;
 
@@ -86,12 +86,12 @@ internal sealed class StreamConnection : ITransportConnection
         return _queue.TryEnqueueBulk(packet) == EnqueueResult.Queued;
     }
 
-    public EnqueueResult TryEnqueue(ReadOnlySpan<byte> packet, bool held = false) => _queue.TryEnqueue(packet, held);
+    public EnqueueResult TryEnqueue(ReadOnlySpan<byte> packet, bool deferFlush = false) => _queue.TryEnqueue(packet, deferFlush);
 
-    public bool TryHold(ReadOnlySpan<byte> packet)
+    public bool TrySendWithoutFlush(ReadOnlySpan<byte> packet)
     {
         SocketTransport.CheckFrameSize(packet.Length, _options);
-        return TryEnqueue(packet, held: true) == EnqueueResult.Queued;
+        return TryEnqueue(packet, deferFlush: true) == EnqueueResult.Queued;
     }
 
     public void Flush() => _queue.Flush();
@@ -129,7 +129,7 @@ internal sealed class StreamConnection : ITransportConnection
         }
         finally
         {
-            _table.Forget(this);
+            _table.Remove(this);
             if (_established)
             {
                 _counters.ConnectionsClosed.Add(); // counted last, so that the table has room once the counter shows the close
@@ -138,8 +138,8 @@ internal sealed class StreamConnection : ITransportConnection
     }
 
     /// <summary>Closes the connection when one of its timeouts has passed.</summary>
-    /// <param name="isExtra">Whether frames to the peer use another connection. If so, this connection has the shorter idle timeout.</param>
-    public void CheckTimeouts(bool isExtra)
+    /// <param name="isRedundant">Whether frames to the peer use another connection. If so, this connection has the shorter idle timeout.</param>
+    public void CheckTimeouts(bool isRedundant)
     {
         if (!_established)
         {
@@ -147,21 +147,21 @@ internal sealed class StreamConnection : ITransportConnection
         }
 
         // A frame that is still being handled counts as activity.
-        var handling = Volatile.Read(ref _handling);
-        var idle = isExtra ? _options.ExtraIdleTimeout : _options.IdleTimeout;
-        if (Expired(ref _writingSince, _options.IdleTimeout))
+        var isHandlingFrame = Volatile.Read(ref _isHandlingFrame);
+        var idleTimeout = isRedundant ? _options.RedundantIdleTimeout : _options.IdleTimeout;
+        if (HasExpired(ref _writingSince, _options.IdleTimeout))
         {
             Close(new TimeoutException($"A write to the peer did not complete within {_options.IdleTimeout}. The peer may have stopped reading."));
         }
-        else if (!handling && Expired(ref _shutDownAt, _options.CloseTimeout))
+        else if (!isHandlingFrame && HasExpired(ref _shutDownAt, _options.CloseTimeout))
         {
             Stop();
         }
-        else if (IsAccepted && !Volatile.Read(ref _sawFrame) && Expired(ref _openedAt, _options.FirstFrameTimeout))
+        else if (IsAccepted && !Volatile.Read(ref _hasReceivedFrame) && HasExpired(ref _openedAt, _options.FirstFrameTimeout))
         {
             Close(new TimeoutException($"The peer sent no complete frame within {_options.FirstFrameTimeout} after it connected."));
         }
-        else if (!handling && Volatile.Read(ref _writingSince) == Never && Expired(ref _activeAt, idle))
+        else if (!isHandlingFrame && Volatile.Read(ref _writingSince) == Never && HasExpired(ref _lastActivityAt, idleTimeout))
         {
             Close(null);
         }
@@ -187,15 +187,15 @@ internal sealed class StreamConnection : ITransportConnection
     private async Task<IByteLink?> OpenAsync()
     {
         using var timeout = new CancellationTokenSource(IsAccepted ? _options.FirstFrameTimeout : _options.DialTimeout, _options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
         try
         {
-            var link = await _opening.OpenAsync(either.Token).ConfigureAwait(false);
+            var link = await _opening.OpenAsync(linked.Token).ConfigureAwait(false);
             RemoteEndpoint = link.RemoteEndpoint;
-            RemoteNode = link.Peer;
+            RemoteNode = link.RemoteNode;
             var now = _options.TimeProvider.GetTimestamp();
             Volatile.Write(ref _openedAt, now);
-            Volatile.Write(ref _activeAt, now);
+            Volatile.Write(ref _lastActivityAt, now);
             (IsAccepted ? ref _counters.ConnectionsAccepted : ref _counters.ConnectionsDialled).Add();
             Volatile.Write(ref _established, true);
             return link;
@@ -215,7 +215,7 @@ internal sealed class StreamConnection : ITransportConnection
         {
             while (true)
             {
-                var count = await link.ReceiveAsync(decoder.GetFree(), _stop.Token).ConfigureAwait(false);
+                var count = await link.ReceiveAsync(decoder.GetMemory(), _stop.Token).ConfigureAwait(false);
                 if (count == 0)
                 {
                     Close(decoder.IsEmpty ? null : new EndOfStreamException("The peer closed the connection in the middle of a frame."));
@@ -258,11 +258,11 @@ internal sealed class StreamConnection : ITransportConnection
         while (decoder.TryRead(out var packet))
         {
             _counters.FramesIn.Add();
-            Volatile.Write(ref _handling, true);
-            Volatile.Write(ref _sawFrame, true);
+            Volatile.Write(ref _isHandlingFrame, true);
+            Volatile.Write(ref _hasReceivedFrame, true);
             await _sink.OnFrameAsync(this, packet, _stop.Token).ConfigureAwait(false);
-            Volatile.Write(ref _activeAt, _options.TimeProvider.GetTimestamp());
-            Volatile.Write(ref _handling, false);
+            Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTimestamp());
+            Volatile.Write(ref _isHandlingFrame, false);
         }
     }
 
@@ -281,18 +281,18 @@ internal sealed class StreamConnection : ITransportConnection
 
                 Volatile.Write(ref _writingSince, _options.TimeProvider.GetTimestamp());
                 await link.SendAsync(batch, _stop.Token).ConfigureAwait(false);
-                Count(batch.Span);
+                CountSentFrames(batch.Span);
                 _queue.Release();
-                Volatile.Write(ref _activeAt, _options.TimeProvider.GetTimestamp());
+                Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTimestamp());
                 Volatile.Write(ref _writingSince, Never);
-                if (_queue.HasMoreForBorrowedThread())
+                if (_queue.ShouldWriterYield())
                 {
                     await Task.Yield(); // lets the thread that called Flush return, instead of writing other senders' frames
                 }
 
-                if (_queue.HasRoomForBulk())
+                if (_queue.TryTakeBulkNotification())
                 {
-                    _sink.OnRoom(this);
+                    _sink.OnSendSpaceAvailable(this);
                 }
             }
 
@@ -315,7 +315,7 @@ internal sealed class StreamConnection : ITransportConnection
         Volatile.Write(ref _shutDownAt, _options.TimeProvider.GetTimestamp());
     }
 
-    private void Count(ReadOnlySpan<byte> frames)
+    private void CountSentFrames(ReadOnlySpan<byte> frames)
     {
         _counters.FrameBytesOut.Add(frames.Length);
         while (!frames.IsEmpty)
@@ -338,7 +338,7 @@ internal sealed class StreamConnection : ITransportConnection
         _queue.Discard();
     }
 
-    private bool Expired(ref long since, TimeSpan timeout)
+    private bool HasExpired(ref long since, TimeSpan timeout)
     {
         var start = Volatile.Read(ref since);
         return start != Never && _options.TimeProvider.GetElapsedTime(start) > timeout;

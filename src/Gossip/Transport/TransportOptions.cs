@@ -25,7 +25,7 @@ internal sealed record TransportOptions
     public LinkDialer Dialer { get; init; } = static peer => new SocketDial(peer);
 
     /// <summary>Establishes accepted connections. Default: TCP.</summary>
-    public Func<Socket, ILinkOpening> CreateAccepted { get; init; } = static socket => new AcceptedSocket(socket);
+    public Func<Socket, ILinkOpening> AcceptedLinkFactory { get; init; } = static socket => new AcceptedSocket(socket);
 
     /// <summary>The largest datagram to send, in bytes. The default fits an Ethernet frame, with room for IPv6, UDP and tunnel headers.</summary>
     public int MaxDatagramSize { get; init; } = 1400;
@@ -62,7 +62,7 @@ internal sealed record TransportOptions
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>The idle timeout of a redundant connection to a peer. Such a connection arises when both sides dial at the same time.</summary>
-    public TimeSpan ExtraIdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan RedundantIdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long an accepted connection may take for its handshake. It then has the same time again to deliver its first complete frame.</summary>
     public TimeSpan FirstFrameTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -71,7 +71,7 @@ internal sealed record TransportOptions
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The shortest of the timeouts that close an inactive connection.</summary>
-    public TimeSpan ShortestTimeout => new(Math.Min(Math.Min(IdleTimeout.Ticks, ExtraIdleTimeout.Ticks), Math.Min(FirstFrameTimeout.Ticks, CloseTimeout.Ticks)));
+    public TimeSpan ShortestTimeout => new(Math.Min(Math.Min(IdleTimeout.Ticks, RedundantIdleTimeout.Ticks), Math.Min(FirstFrameTimeout.Ticks, CloseTimeout.Ticks)));
 
     /// <summary>How long disposal waits for queued frames to be written.</summary>
     public TimeSpan FlushTimeout { get; init; } = TimeSpan.FromMilliseconds(250);

@@ -18,13 +18,13 @@ internal ref struct WireWriter(Span<byte> buffer)
     private const int PayloadBitsPerByte = 7;
 
     private readonly Span<byte> _buffer = buffer;
-    private int _held;
+    private int _reservedTail;
 
     public int Position { get; private set; }
 
     public bool Overflowed { get; private set; }
 
-    public readonly int Remaining => _buffer.Length - _held - Position;
+    public readonly int Remaining => _buffer.Length - _reservedTail - Position;
 
     public readonly ReadOnlySpan<byte> Written => _buffer[..Position];
 
@@ -39,7 +39,7 @@ internal ref struct WireWriter(Span<byte> buffer)
     }
 
     /// <summary>Reserves <paramref name="size"/> bytes at the end of the buffer. A negative size releases reserved bytes.</summary>
-    public void Hold(int size) => _held += size;
+    public void ReserveTail(int size) => _reservedTail += size;
 
     /// <summary>Replaces one written byte.</summary>
     public readonly void Overwrite(int position, byte value) => _buffer[position] = value;

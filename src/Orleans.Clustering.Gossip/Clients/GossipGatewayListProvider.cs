@@ -15,8 +15,8 @@ internal sealed partial class GossipGatewayListProvider(GossipNode node, IOption
     : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver
 {
     private readonly NodeStart _start = new(node, () => node.StartAsync());
-    private volatile IList<Uri> _last = [];
-    private volatile bool _isOld;
+    private volatile IList<Uri> _cachedGateways = [];
+    private volatile bool _isStale;
 
     public TimeSpan MaxStaleness => gateways.Value.GatewayListRefreshPeriod;
 
@@ -32,10 +32,10 @@ internal sealed partial class GossipGatewayListProvider(GossipNode node, IOption
         if (options.Value.ClientSeedsMustResolve && node.View.Members.Length == 1)
         {
             // If this throws, Orleans retries as often as its retry filter allows. A host name that does not resolve yet may resolve by then.
-            var joined = await node.JoinAsync(options.Value.Seeds, cancellationToken).ConfigureAwait(false);
-            if (joined.Count > 0 && joined.All(static seed => seed.Failure == JoinFailure.Unresolvable))
+            var joinResults = await node.JoinAsync(options.Value.Seeds, cancellationToken).ConfigureAwait(false);
+            if (joinResults.Count > 0 && joinResults.All(static seed => seed.Failure == JoinFailure.Unresolvable))
             {
-                throw joined[0].Error!;
+                throw joinResults[0].Error!;
             }
         }
     }
@@ -46,19 +46,19 @@ internal sealed partial class GossipGatewayListProvider(GossipNode node, IOption
         try
         {
             var table = await node.Table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-            _last = [.. table.Rows.Select(SiloLastSeen.EntryOf).Where(IsGateway).Select(ToUri)];
-            _isOld = false;
+            _cachedGateways = [.. table.Rows.Select(SiloLastSeen.EntryOf).Where(IsGateway).Select(ToUri)];
+            _isStale = false;
         }
         catch (Exception e) when (e is TableUnavailableException or TableSupersededException or GossipStateException)
         {
-            if (!_isOld)
+            if (!_isStale)
             {
-                _isOld = true; // log once per outage, because a client polls every few seconds
-                LogKept(_last.Count, e.Message);
+                _isStale = true; // log once per outage, because a client polls every few seconds
+                LogKept(_cachedGateways.Count, e.Message);
             }
         }
 
-        return _last;
+        return _cachedGateways;
     }
 
     public void Participate(IClusterClientLifecycle lifecycle) => lifecycle.Subscribe(nameof(GossipGatewayListProvider), ServiceLifecycleStage.RuntimeInitialize - 1, this);

@@ -7,12 +7,12 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Validates the clustering options before the node opens a socket, and reports all problems at once. Each message says what to change.</summary>
 internal class ClusteringOptionsValidator(
-    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> checks) : IConfigurationValidator
+    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators) : IConfigurationValidator
 {
     /// <summary>The time that Orleans gives a silo to join by default.</summary>
-    private static readonly TimeSpan MaxInitialization = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxInitializationTimeout = TimeSpan.FromMinutes(5);
 
-    private static readonly TimeSpan MaxPause = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxReportDeathsAfter = TimeSpan.FromHours(1);
 
     protected GossipClusteringOptions Options => options.Value;
 
@@ -20,9 +20,9 @@ internal class ClusteringOptionsValidator(
     {
         var failures = new List<string>();
         Prepare();
-        foreach (var check in checks)
+        foreach (var validator in validators)
         {
-            failures.AddRange(check.Validate(Microsoft.Extensions.Options.Options.DefaultName, Options).Failures ?? []);
+            failures.AddRange(validator.Validate(Microsoft.Extensions.Options.Options.DefaultName, Options).Failures ?? []);
         }
 
         Require(Options.ClusterName == cluster.Value.ClusterId, failures,
@@ -30,9 +30,9 @@ internal class ClusteringOptionsValidator(
         Require(Options.ServiceId == cluster.Value.ServiceId, failures,
             $"{nameof(GossipOptions.ServiceId)} is '{Options.ServiceId}' and the silo's {nameof(ClusterOptions.ServiceId)} is '{cluster.Value.ServiceId}': remove the gossip option, because its value is taken from Orleans' ClusterOptions.");
         Require(Options.Table is not null, failures, $"{nameof(GossipOptions.Table)} is null, but silos need the table: keep the default object, or set it to a new {nameof(TableOptions)}.");
-        Require(Options.InitializationTimeout > TimeSpan.Zero && Options.InitializationTimeout < MaxInitialization, failures,
-            $"{nameof(GossipClusteringOptions.InitializationTimeout)} is {Options.InitializationTimeout}: choose more than zero and less than {MaxInitialization}, the time that Orleans gives a silo to join by default.");
-        Require(Options.ReportDeathsAfter >= TimeSpan.Zero && Options.ReportDeathsAfter <= MaxPause, failures,
+        Require(Options.InitializationTimeout > TimeSpan.Zero && Options.InitializationTimeout < MaxInitializationTimeout, failures,
+            $"{nameof(GossipClusteringOptions.InitializationTimeout)} is {Options.InitializationTimeout}: choose more than zero and less than {MaxInitializationTimeout}, the time that Orleans gives a silo to join by default.");
+        Require(Options.ReportDeathsAfter >= TimeSpan.Zero && Options.ReportDeathsAfter <= MaxReportDeathsAfter, failures,
             $"{nameof(GossipClusteringOptions.ReportDeathsAfter)} is {Options.ReportDeathsAfter}: choose zero or more, and at most an hour.");
         Check(failures);
         if (failures.Count > 0)
@@ -61,61 +61,61 @@ internal class ClusteringOptionsValidator(
 
 /// <summary>Adds the checks for a silo: its silo port and gateway port must be free, and neither may be the gossip port.</summary>
 internal sealed class SiloClusteringValidator(
-    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> checks, IOptions<EndpointOptions> endpoints,
+    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators, IOptions<EndpointOptions> endpoints,
     IOptions<ClusterMembershipOptions> membership)
-    : ClusteringOptionsValidator(options, cluster, checks)
+    : ClusteringOptionsValidator(options, cluster, validators)
 {
     /// <summary>
     /// The minimum <c>StopWithoutMajorityAfter</c>. The table is briefly unavailable whenever its coordinator (the node that commits writes) fails. The minimum
     /// is several times that long, so that such an outage does not end the silo.
     /// </summary>
-    private static readonly TimeSpan ShortestStop = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinStopWithoutMajorityAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Adds the metadata key for the silo's address, so that it counts towards the limit on tags and metadata keys. The value is set when the node
     /// starts.
     /// </summary>
-    protected override void Prepare() => Options.Metadata.TryAdd(SiloTags.SiloKey, "");
+    protected override void Prepare() => Options.Metadata.TryAdd(SiloAddressMetadata.SiloKey, "");
 
     protected override void Check(List<string> failures)
     {
-        CheckStop(failures);
+        CheckStopWithoutMajorityAfter(failures);
         var silo = endpoints.Value;
-        CheckFree(silo.SiloListeningEndpoint, silo.SiloPort, nameof(EndpointOptions.SiloPort), failures);
-        CheckFree(silo.GatewayListeningEndpoint, silo.GatewayPort, nameof(EndpointOptions.GatewayPort), failures);
+        CheckPortIsFree(silo.SiloListeningEndpoint, silo.SiloPort, nameof(EndpointOptions.SiloPort), failures);
+        CheckPortIsFree(silo.GatewayListeningEndpoint, silo.GatewayPort, nameof(EndpointOptions.GatewayPort), failures);
         if (Options.BindAddress is { } bind && PortOf(bind) is > 0 and var port)
         {
-            Require(port != endpoints.Value.SiloPort, failures, Clash(bind, nameof(EndpointOptions.SiloPort), port));
-            Require(port != endpoints.Value.GatewayPort, failures, Clash(bind, nameof(EndpointOptions.GatewayPort), port));
+            Require(port != endpoints.Value.SiloPort, failures, PortConflictMessage(bind, nameof(EndpointOptions.SiloPort), port));
+            Require(port != endpoints.Value.GatewayPort, failures, PortConflictMessage(bind, nameof(EndpointOptions.GatewayPort), port));
         }
     }
 
     /// <summary>Checks that a silo that is cut off from the majority exits before other silos can activate its grains.</summary>
-    private void CheckStop(List<string> failures)
+    private void CheckStopWithoutMajorityAfter(List<string> failures)
     {
         const string option = nameof(GossipClusteringOptions.StopWithoutMajorityAfter);
-        var longest = MajorityWatch.Longest(Options, membership.Value);
-        Require(!(Options.StopWithoutMajorityAfter < ShortestStop), failures, $"{option} is {Options.StopWithoutMajorityAfter}: choose at least {ShortestStop}, because the table can be briefly unavailable in a healthy cluster.");
+        var longest = MajorityWatch.GetMaxStopWithoutMajorityAfter(Options, membership.Value);
+        Require(!(Options.StopWithoutMajorityAfter < MinStopWithoutMajorityAfter), failures, $"{option} is {Options.StopWithoutMajorityAfter}: choose at least {MinStopWithoutMajorityAfter}, because the table can be briefly unavailable in a healthy cluster.");
         Require(!(Options.StopWithoutMajorityAfter > longest), failures,
-            $"{option} is {Options.StopWithoutMajorityAfter}, which is too long, because other silos could activate this silo's grains before it exits: {(longest < ShortestStop ? "" : $"choose at most {longest}, or ")}give unresponsive silos more time with ProbeTimeout in Orleans' ClusterMembershipOptions and with {nameof(GossipClusteringOptions.ReportDeathsAfter)}.");
+            $"{option} is {Options.StopWithoutMajorityAfter}, which is too long, because other silos could activate this silo's grains before it exits: {(longest < MinStopWithoutMajorityAfter ? "" : $"choose at most {longest}, or ")}give unresponsive silos more time with ProbeTimeout in Orleans' ClusterMembershipOptions and with {nameof(GossipClusteringOptions.ReportDeathsAfter)}.");
     }
 
     /// <summary>
     /// Checks that no other process is listening on one of this silo's ports. If another silo were listening there, Orleans would share the port with it. The
     /// cluster would then take this silo for a restart, and declare the other one dead.
     /// </summary>
-    private void CheckFree(IPEndPoint? listening, int port, string option, List<string> failures)
+    private void CheckPortIsFree(IPEndPoint? listening, int port, string option, List<string> failures)
     {
         if (listening is null && port != 0 && endpoints.Value.AdvertisedIPAddress is { } ip)
         {
             listening = new IPEndPoint(ip, port);
         }
 
-        Require(listening is null || !SiloPort.IsTaken(listening), failures,
+        Require(listening is null || !SiloPort.IsInUse(listening), failures,
             $"Another process listens at {listening}, the {option} of this silo. That process is probably another silo. Stop it, or give this silo other ports with ConfigureEndpoints(siloPort, gatewayPort) or in section Orleans:Endpoints.");
     }
 
-    private static string Clash(string bind, string option, int port) =>
+    private static string PortConflictMessage(string bind, string option, int port) =>
         FormattableString.Invariant($"{nameof(GossipOptions.BindAddress)} '{bind}' has the port of Orleans' {option}, {port}: choose a different port, such as {GossipAddress.DefaultPort}.");
 
     /// <summary>
@@ -125,6 +125,6 @@ internal sealed class SiloClusteringValidator(
     private static int PortOf(string bind) =>
         bind.EndsWith(":0", StringComparison.Ordinal) ? 0
         : GossipAddress.TryParse(bind, out var address) ? address.Port
-        : IPEndPoint.TryParse(bind, out var all) && all.Port > 0 ? all.Port
+        : IPEndPoint.TryParse(bind, out var endpoint) && endpoint.Port > 0 ? endpoint.Port
         : GossipAddress.DefaultPort;
 }

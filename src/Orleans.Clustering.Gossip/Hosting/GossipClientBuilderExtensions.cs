@@ -27,7 +27,7 @@ public static class GossipClientBuilderExtensions
             return builder;
         }
 
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(RefreshOften))); // first, so that the user's own value wins
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod))); // first, so that the user's own value wins
         services.AddSingleton<GossipGatewayListProvider>();
         services.AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
@@ -65,5 +65,5 @@ public static class GossipClientBuilderExtensions
     /// Shortens the refresh period of the gateway list. With Orleans' default of one minute, a rolling restart could replace every gateway that a client knows
     /// before its next refresh. Reading the membership table this often is cheap.
     /// </summary>
-    private static void RefreshOften(GatewayOptions options) => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2);
+    private static void ShortenGatewayRefreshPeriod(GatewayOptions options) => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2);
 }

@@ -21,20 +21,20 @@ internal static class GossipClusteringServices
 
         // The host's configuration of GossipOptions is applied first, so that GossipClusteringOptions can override it. Code that resolves
         // GossipOptions, such as the node, gets the same combined instance.
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GossipClusteringOptions>, HostOptions>());
-        services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>, HostPostOptions>();
-        services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>, ClusterName>();
-        services.Replace(ServiceDescriptor.Singleton<IOptionsFactory<GossipOptions>, NodeOptions>());
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GossipClusteringOptions>, ConfigureFromHost>());
+        services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>, PostConfigureFromHost>();
+        services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>, PostConfigureClusterName>();
+        services.Replace(ServiceDescriptor.Singleton<IOptionsFactory<GossipOptions>, NodeOptionsFactory>());
         services.ConfigureFormatter<GossipClusteringOptions>();
     }
 
-    private sealed class HostOptions(IEnumerable<IConfigureOptions<GossipOptions>> host) : IConfigureOptions<GossipClusteringOptions>
+    private sealed class ConfigureFromHost(IEnumerable<IConfigureOptions<GossipOptions>> hostSetups) : IConfigureOptions<GossipClusteringOptions>
     {
         public void Configure(GossipClusteringOptions options)
         {
-            foreach (var item in host)
+            foreach (var setup in hostSetups)
             {
-                item.Configure(options);
+                setup.Configure(options);
             }
         }
     }
@@ -43,18 +43,18 @@ internal static class GossipClusteringServices
     /// Applies the host's post-configuration of <see cref="GossipOptions"/> to the clustering options. The process has only one gossip node, so all
     /// configuration of <see cref="GossipOptions"/> is meant for it.
     /// </summary>
-    private sealed class HostPostOptions(IEnumerable<IPostConfigureOptions<GossipOptions>> host) : IPostConfigureOptions<GossipClusteringOptions>
+    private sealed class PostConfigureFromHost(IEnumerable<IPostConfigureOptions<GossipOptions>> hostSetups) : IPostConfigureOptions<GossipClusteringOptions>
     {
         public void PostConfigure(string? name, GossipClusteringOptions options)
         {
-            foreach (var item in host)
+            foreach (var setup in hostSetups)
             {
-                item.PostConfigure(name, options);
+                setup.PostConfigure(name, options);
             }
         }
     }
 
-    private sealed class ClusterName(IOptions<ClusterOptions> cluster) : IPostConfigureOptions<GossipClusteringOptions>
+    private sealed class PostConfigureClusterName(IOptions<ClusterOptions> cluster) : IPostConfigureOptions<GossipClusteringOptions>
     {
         private static readonly GossipOptions Default = new();
 
@@ -65,7 +65,7 @@ internal static class GossipClusteringServices
         }
     }
 
-    private sealed class NodeOptions(IOptions<GossipClusteringOptions> options) : IOptionsFactory<GossipOptions>
+    private sealed class NodeOptionsFactory(IOptions<GossipClusteringOptions> options) : IOptionsFactory<GossipOptions>
     {
         public GossipOptions Create(string name) => options.Value;
     }

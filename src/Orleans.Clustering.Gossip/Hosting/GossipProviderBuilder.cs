@@ -35,7 +35,7 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
         builder.UseGossipClustering(options => Bind(options, configurationSection, builder.Configuration));
-        if (TextValue.TryFlag(TextValue.Bare(configurationSection[Leases] ?? ""), out var isWanted) && isWanted)
+        if (TextValue.TryParseBoolean(TextValue.Unquote(configurationSection[Leases] ?? ""), out var useLeases) && useLeases)
         {
             builder.UseGossipLeases();
         }
@@ -45,16 +45,16 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
         builder.UseGossipClustering(options => Bind(options, configurationSection, builder.Configuration));
 
     private static void Bind(OptionsBuilder<GossipClusteringOptions> options, IConfigurationSection section, IConfiguration configuration) =>
-        options.Configure<IServiceProvider>((target, services) => GossipConfiguration.Bind(target, section, services.GetService<ILoggerFactory>, own =>
+        options.Configure<IServiceProvider>((target, services) => GossipConfiguration.Bind(target, section, services.GetService<ILoggerFactory>, reader =>
         {
-            own.Known(ProviderType);
-            GossipConfiguration.FindUnknownOfListener(own);
-            own.Flag(Leases, static _ => { }); // only marks the key as known; Configure reads it
-            own.Duration(nameof(target.InitializationTimeout), value => target.InitializationTimeout = value);
-            own.Flag(nameof(target.ReportDeaths), value => target.ReportDeaths = value);
-            own.Duration(nameof(target.ReportDeathsAfter), value => target.ReportDeathsAfter = value);
-            own.Duration(nameof(target.StopWithoutMajorityAfter), value => target.StopWithoutMajorityAfter = value);
-            foreach (var seed in TextValue.Entries(Connection(own, target, configuration)).Except(target.Seeds, StringComparer.Ordinal).ToList())
+            reader.MarkKnown(ProviderType);
+            GossipConfiguration.WarnOfUnknownListenerKeys(reader);
+            reader.Flag(Leases, static _ => { }); // only marks the key as known; Configure reads it
+            reader.Duration(nameof(target.InitializationTimeout), value => target.InitializationTimeout = value);
+            reader.Flag(nameof(target.ReportDeaths), value => target.ReportDeaths = value);
+            reader.Duration(nameof(target.ReportDeathsAfter), value => target.ReportDeathsAfter = value);
+            reader.Duration(nameof(target.StopWithoutMajorityAfter), value => target.StopWithoutMajorityAfter = value);
+            foreach (var seed in TextValue.SplitList(ReadConnectionString(reader, target, configuration)).Except(target.Seeds, StringComparer.Ordinal).ToList())
             {
                 target.Seeds.Add(seed);
             }
@@ -65,9 +65,9 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
     /// because the silo would otherwise start a cluster of its own. As an exception, a <c>ServiceKey</c> without a connection string is accepted if seeds are
     /// configured another way.
     /// </summary>
-    private static string Connection(OptionSection own, GossipClusteringOptions target, IConfiguration configuration)
+    private static string ReadConnectionString(OptionSection reader, GossipClusteringOptions target, IConfiguration configuration)
     {
-        var (text, name, key) = (own.Known(ConnectionString), own.Known(ConnectionName), own.Known(ServiceKey));
+        var (text, name, key) = (reader.MarkKnown(ConnectionString), reader.MarkKnown(ConnectionName), reader.MarkKnown(ServiceKey));
         if (text is not null || (name ?? key) is not { } reference)
         {
             return text ?? "";
@@ -76,7 +76,7 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
         text = configuration.GetConnectionString(reference) ?? "";
         if (string.IsNullOrWhiteSpace(text) && (name is not null || target is { Seeds.Count: 0, SeedsFile: null }))
         {
-            own.Failures.Add($"{(name is null ? ServiceKey : ConnectionName)} is '{reference}', but there is no connection string with that name: set ConnectionStrings:{reference} (or the environment variable ConnectionStrings__{reference}) to the seeds, separated by commas.");
+            reader.Failures.Add($"{(name is null ? ServiceKey : ConnectionName)} is '{reference}', but there is no connection string with that name: set ConnectionStrings:{reference} (or the environment variable ConnectionStrings__{reference}) to the seeds, separated by commas.");
         }
 
         return text;

@@ -41,7 +41,7 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MajorityWatch>();
         services.AddHealthChecks().AddCheck<SiloHealthCheck>(SiloHealthCheck.Name, tags: [SiloHealthCheck.Tag]);
         services.AddSingleton<IConfigurationValidator, SiloClusteringValidator>();
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(new ConfigureOptions<ClusterMembershipOptions>(BeatOften))); // first, so that the user's own value wins
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(new ConfigureOptions<ClusterMembershipOptions>(ShortenHeartbeatInterval))); // first, so that the user's own value wins
 
         // Inserted first, so that it runs before Orleans picks one of the machine's addresses, and before the user's own PostConfigure.
         services.Insert(0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>, LoopbackEndpoints>());
@@ -107,5 +107,5 @@ public static class GossipSiloBuilderExtensions
     /// table still lists the old silos as active. A new silo cannot join until those silos are declared dead, which takes three missed heartbeats. With
     /// Orleans' default interval of 30 s, that is about 100 s. Heartbeats are cheap with this provider.
     /// </summary>
-    private static void BeatOften(ClusterMembershipOptions options) => options.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
+    private static void ShortenHeartbeatInterval(ClusterMembershipOptions options) => options.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
 }

@@ -21,10 +21,10 @@ internal sealed class GossipGrainStorageProviderBuilder : IProviderBuilder<ISilo
 internal sealed class GossipRemindersProviderBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.UseGossipReminders().Services
-        .AddOptions<GossipReminderOptions>().Configure<IServiceProvider>((options, services) => GossipConfiguration.Bind(options.GetType(), configurationSection, services.GetService<ILoggerFactory>, own =>
+        .AddOptions<GossipReminderOptions>().Configure<IServiceProvider>((options, services) => GossipConfiguration.Bind(options.GetType(), configurationSection, services.GetService<ILoggerFactory>, reader =>
         {
-            own.Known(GossipProviderBuilder.ProviderType);
-            own.Known(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
-            own.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
+            reader.MarkKnown(GossipProviderBuilder.ProviderType);
+            reader.MarkKnown(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
+            reader.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
         }));
 }

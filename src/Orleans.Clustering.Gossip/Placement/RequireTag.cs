@@ -34,10 +34,10 @@ public sealed class RequireTagAttribute : PlacementFilterAttribute
     {
         ArgumentNullException.ThrowIfNull(grainClass);
         ArgumentNullException.ThrowIfNull(properties);
-        if (!RequireTagStrategy.IsIn(properties))
+        if (!RequireTagStrategy.IsListedIn(properties))
         {
             var all = grainClass.GetCustomAttributes<RequireTagAttribute>(inherit: true).ToList();
-            new RequireTagStrategy([.. all.Select(static one => one.Tag)], all.Min(static one => one.PlacementFilterStrategy.Order)).PopulateGrainProperties(services, grainClass, grainType, properties);
+            new RequireTagStrategy([.. all.Select(static attribute => attribute.Tag)], all.Min(static attribute => attribute.PlacementFilterStrategy.Order)).PopulateGrainProperties(services, grainClass, grainType, properties);
         }
     }
 }
@@ -58,20 +58,20 @@ internal sealed class RequireTagStrategy(IReadOnlyList<string> tags, int order) 
     public IReadOnlyList<string> Tags { get; private set; } = tags;
 
     /// <summary>Whether a grain class's properties already list this filter.</summary>
-    public static bool IsIn(Dictionary<string, string> properties) =>
+    public static bool IsListedIn(Dictionary<string, string> properties) =>
         properties.TryGetValue(WellKnownGrainTypeProperties.PlacementFilter, out var filters) && filters.Split(',').Contains(nameof(RequireTagStrategy), StringComparer.Ordinal);
 
     public override void AdditionalInitialize(GrainProperties properties)
     {
         List<string> found = [];
-        while (GetPlacementFilterGrainProperty(NameOf(found.Count), properties) is { } tag)
+        while (GetPlacementFilterGrainProperty(IndexedPropertyName(found.Count), properties) is { } tag)
         {
             found.Add(tag);
         }
 
-        if (GetPlacementFilterGrainProperty(Property, properties) is { } only)
+        if (GetPlacementFilterGrainProperty(Property, properties) is { } singleTag)
         {
-            found.Add(only);
+            found.Add(singleTag);
         }
 
         Tags = found.Count > 0 ? found : throw new ArgumentException("The grain requires a tag, but its properties do not name it.", nameof(properties));
@@ -81,16 +81,16 @@ internal sealed class RequireTagStrategy(IReadOnlyList<string> tags, int order) 
     // the first of several tags, they would place grains by that tag alone.
     protected override IEnumerable<KeyValuePair<string, string>> GetAdditionalGrainProperties(
         IServiceProvider services, Type grainClass, GrainType grainType, IReadOnlyDictionary<string, string> existingProperties) =>
-        Tags.Select((tag, index) => KeyValuePair.Create(Tags.Count == 1 ? Property : NameOf(index), tag));
+        Tags.Select((tag, index) => KeyValuePair.Create(Tags.Count == 1 ? Property : IndexedPropertyName(index), tag));
 
-    private static string NameOf(int index) => string.Create(CultureInfo.InvariantCulture, $"{Property}.{index}");
+    private static string IndexedPropertyName(int index) => string.Create(CultureInfo.InvariantCulture, $"{Property}.{index}");
 }
 
-internal sealed class RequireTagDirector(GossipSilos directory) : IPlacementFilterDirector
+internal sealed class RequireTagDirector(GossipSilos silos) : IPlacementFilterDirector
 {
     public IEnumerable<SiloAddress> Filter(PlacementFilterStrategy filterStrategy, PlacementTarget target, IEnumerable<SiloAddress> candidates)
     {
         var tags = ((RequireTagStrategy)filterStrategy).Tags;
-        return candidates.Where(silo => directory.TagsOf(silo).IsSupersetOf(tags));
+        return candidates.Where(silo => silos.TagsOf(silo).IsSupersetOf(tags));
     }
 }

@@ -26,17 +26,17 @@ internal static class DeathProof
         [silo.Endpoint, member is { Address.Port: 0, WebAddress: { } web } ? new DnsEndPoint(web.IdnHost, web.Port) : member.Address];
 
     /// <summary>Whether all endpoints refuse connections.</summary>
-    public static async Task<bool> ExistsAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken) =>
+    public static async Task<bool> AllRefuseConnectionsAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken) =>
         Array.TrueForAll(await Task.WhenAll(endpoints.Select(endpoint => IsRefusedAsync(endpoint, cancellationToken))).ConfigureAwait(false), static isRefused => isRefused);
 
     private static async Task<bool> IsRefusedAsync(EndPoint endpoint, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(ConnectTimeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(ConnectTimeout);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(endpoint, patience.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(endpoint, timeoutSource.Token).ConfigureAwait(false);
             return false;
         }
         catch (SocketException e)

@@ -30,47 +30,47 @@ internal sealed partial class DeathReporter(
     /// The longest pause between two checks of a suspect's ports, for the first pair of reporting silos. The second pair pauses twice as long, the third three
     /// times, and so on. Checks back off because each one opens a TCP connection, which stays in a paused silo's accept backlog.
     /// </summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromSeconds(4);
 
     /// <summary>The timeout for reading the table. After a timeout, this silo assumes that it cannot reach a majority of the table's voters.</summary>
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TableReadTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Keeps checking and reporting a suspected or dead member until Orleans shows its silo as dead, or until the member's gossip state changes. A change from
     /// suspected to dead ends this call, and <see cref="RunAsync"/> starts a new one.
     /// </summary>
-    internal async Task ReportAsync(IClusterMembershipService orleans, global::Gossip.ClusterMember lost, SiloAddress address)
+    internal async Task ReportAsync(IClusterMembershipService membership, global::Gossip.ClusterMember suspect, SiloAddress address)
     {
-        var (start, pair, endpoints) = (TimeProvider.System.GetTimestamp(), Rank(lost) / ReportersAtOnce, DeathProof.EndpointsOf(address, lost));
-        var reportsSilence = options.Value.ReportDeaths && lost.State == MemberState.Dead;
+        var (start, pairIndex, endpoints) = (TimeProvider.System.GetTimestamp(), Rank(suspect) / ReportersAtOnce, DeathProof.EndpointsOf(address, suspect));
+        var reportsUnresponsive = options.Value.ReportDeaths && suspect.State == MemberState.Dead;
         try
         {
-            await Task.Delay(DelayPerPair * pair, TimeProvider.System, Stopping).ConfigureAwait(false);
-            for (var pause = DelayPerPair; IsOpen(); pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+            await Task.Delay(DelayPerPair * pairIndex, TimeProvider.System, Stopping).ConfigureAwait(false);
+            for (var pause = DelayPerPair; IsReportPending(); pause = pause * 2 < MaxCheckInterval ? pause * 2 : MaxCheckInterval)
             {
                 // Report an unresponsive silo only while a majority is reachable. Otherwise Orleans would hold the report until it can
                 // write the table again, and could then declare a silo dead that was only cut off. After one failed read, this call
                 // reports the silo only if its ports refuse connections.
-                reportsSilence = reportsSilence && await silo.HasMajorityAsync(AnswerTime, Stopping).ConfigureAwait(false);
-                if (await DeathProof.ExistsAsync(endpoints, Stopping).ConfigureAwait(false))
+                reportsUnresponsive = reportsUnresponsive && await silo.HasMajorityAsync(TableReadTimeout, Stopping).ConfigureAwait(false);
+                if (await DeathProof.AllRefuseConnectionsAsync(endpoints, Stopping).ConfigureAwait(false))
                 {
                     LogReport(address);
                     try
                     {
-                        await votes.AddAsync(orleans, address, Stopping).ConfigureAwait(false);
+                        await votes.AddAsync(membership, address, Stopping).ConfigureAwait(false);
                     }
                     catch (GossipException e) when (!Stopping.IsCancellationRequested)
                     {
                         LogFailed(e, address); // the next check tries again
                     }
                 }
-                else if (Rest() <= TimeSpan.Zero && IsOpen())
+                else if (TimeUntilReport() <= TimeSpan.Zero && IsReportPending())
                 {
                     LogReport(address);
-                    await orleans.TryKill(address).ConfigureAwait(false);
+                    await membership.TryKill(address).ConfigureAwait(false);
                 }
 
-                await Task.Delay(Rest() is var rest && rest > TimeSpan.Zero && rest < pause ? rest : pause * (pair + 1), TimeProvider.System, Stopping).ConfigureAwait(false);
+                await Task.Delay(TimeUntilReport() is var remaining && remaining > TimeSpan.Zero && remaining < pause ? remaining : pause * (pairIndex + 1), TimeProvider.System, Stopping).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (!Stopping.IsCancellationRequested)
@@ -83,19 +83,19 @@ internal sealed partial class DeathReporter(
         }
 
         // The time left before an unresponsive silo is reported. It is unlimited if such silos are not reported.
-        TimeSpan Rest() => reportsSilence ? options.Value.ReportDeathsAfter - TimeProvider.System.GetElapsedTime(start) : TimeSpan.MaxValue;
+        TimeSpan TimeUntilReport() => reportsUnresponsive ? options.Value.ReportDeathsAfter - TimeProvider.System.GetElapsedTime(start) : TimeSpan.MaxValue;
 
-        bool IsOpen() => IsStill(lost) && orleans.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
+        bool IsReportPending() => IsStillSuspectedOrDead(suspect) && membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
     }
 
     protected override async Task RunAsync()
     {
-        var orleans = (IClusterMembershipService)services.GetService(typeof(IClusterMembershipService))!;
+        var membership = (IClusterMembershipService)services.GetService(typeof(IClusterMembershipService))!;
         await foreach (var change in silo.Node.WatchAsync(Stopping).ConfigureAwait(false))
         {
-            if (change.Current is { State: MemberState.Suspect or MemberState.Dead } lost && SiloTags.SiloOf(lost) is { } address)
+            if (change.Current is { State: MemberState.Suspect or MemberState.Dead } suspect && SiloAddressMetadata.SiloOf(suspect) is { } address)
             {
-                _ = ReportAsync(orleans, lost, address);
+                _ = ReportAsync(membership, suspect, address);
             }
         }
     }
@@ -104,18 +104,18 @@ internal sealed partial class DeathReporter(
     /// Gets this silo's position in the reporting order: the number of alive, suspected or leaving silos with a lower address, excluding the one being
     /// reported.
     /// </summary>
-    private int Rank(global::Gossip.ClusterMember lost) =>
-        silo.Node.View.Present.Count(member => member.Instance != lost.Instance && SiloTags.SiloOf(member) is { } other && silo.Silo is not null && other.CompareTo(silo.Silo) < 0);
+    private int Rank(global::Gossip.ClusterMember suspect) =>
+        silo.Node.View.Present.Count(member => member.Instance != suspect.Instance && SiloAddressMetadata.SiloOf(member) is { } other && silo.Silo is not null && other.CompareTo(silo.Silo) < 0);
 
     /// <summary>
     /// Whether the member still has the gossip state (suspected or dead) that it had when the report began. A member that recovers raises its incarnation
     /// number, which ends the report. If the member has restarted (a new generation), its old silo still counts as dead, unless the new generation publishes
     /// the same silo address. A member that gossip has forgotten counts as dead, too.
     /// </summary>
-    private bool IsStill(global::Gossip.ClusterMember lost) => silo.Node.View.Find(lost.Id) is not { } member
-        || (member.Instance == lost.Instance
-            ? member.State == lost.State && member.Incarnation == lost.Incarnation
-            : !Equals(SiloTags.SiloOf(member), SiloTags.SiloOf(lost)));
+    private bool IsStillSuspectedOrDead(global::Gossip.ClusterMember suspect) => silo.Node.View.Find(suspect.Id) is not { } member
+        || (member.Instance == suspect.Instance
+            ? member.State == suspect.State && member.Incarnation == suspect.Incarnation
+            : !Equals(SiloAddressMetadata.SiloOf(member), SiloAddressMetadata.SiloOf(suspect)));
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Information, Message = "Gossip detected that silo {Silo} is dead. Asking Orleans to declare it dead.")]
     private partial void LogReport(SiloAddress silo);

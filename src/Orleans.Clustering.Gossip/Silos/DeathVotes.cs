@@ -12,12 +12,12 @@ internal sealed class DeathVotes(SiloNode silo, GossipMembershipTable table, IOp
     /// <summary>
     /// Adds this silo's vote unless it is already recorded. If the vote would be the deciding one, asks Orleans to declare the other silo dead instead.
     /// </summary>
-    public async Task AddAsync(IClusterMembershipService orleans, SiloAddress dead, CancellationToken cancellationToken)
+    public async Task AddAsync(IClusterMembershipService membership, SiloAddress suspect, CancellationToken cancellationToken)
     {
-        var needed = Needed(orleans.CurrentSnapshot);
+        var requiredVotes = GetRequiredVotes(membership.CurrentSnapshot);
         for (var isDone = false; !isDone;)
         {
-            var read = await table.ReadRowAsync(dead, cancellationToken).ConfigureAwait(false);
+            var read = await table.ReadRowAsync(suspect, cancellationToken).ConfigureAwait(false);
             if (read.Members is not [var (entry, etag)] || entry.Status == SiloStatus.Dead)
             {
                 return;
@@ -25,12 +25,12 @@ internal sealed class DeathVotes(SiloNode silo, GossipMembershipTable table, IOp
 
             var now = TimeProvider.System.GetUtcNow().UtcDateTime;
             var votes = (entry.SuspectTimes ?? []).Where(vote => now - vote.Item2 < options.Value.DeathVoteExpirationTimeout).ToList();
-            var others = votes.Count(vote => !vote.Item1.Equals(silo.Silo));
-            if (others + 1 >= needed)
+            var otherVotes = votes.Count(vote => !vote.Item1.Equals(silo.Silo));
+            if (otherVotes + 1 >= requiredVotes)
             {
-                isDone = await orleans.TryKill(dead).ConfigureAwait(false);
+                isDone = await membership.TryKill(suspect).ConfigureAwait(false);
             }
-            else if (others < votes.Count)
+            else if (otherVotes < votes.Count)
             {
                 isDone = true; // this silo has already voted
             }
@@ -45,6 +45,6 @@ internal sealed class DeathVotes(SiloNode silo, GossipMembershipTable table, IOp
     }
 
     /// <summary>Gets the number of votes that Orleans requires. In a small cluster, it is capped at half of the active silos, rounded up.</summary>
-    private int Needed(ClusterMembershipSnapshot view) =>
+    private int GetRequiredVotes(ClusterMembershipSnapshot view) =>
         Math.Min(options.Value.NumVotesForDeathDeclaration, (view.Members.Values.Count(static member => member.Status == SiloStatus.Active) + 1) / 2);
 }

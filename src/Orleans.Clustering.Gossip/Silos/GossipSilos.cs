@@ -31,7 +31,7 @@ public sealed class GossipSilos
     /// <param name="node">The node.</param>
     /// <returns>The silo, or null when the node is unknown or has no silo.</returns>
     /// <exception cref="GossipStateException">The node was not started.</exception>
-    public SiloAddress? SiloOf(NodeId node) => _node.View.Find(node) is { } member ? SiloTags.SiloOf(member) : null;
+    public SiloAddress? SiloOf(NodeId node) => _node.View.Find(node) is { } member ? SiloAddressMetadata.SiloOf(member) : null;
 
     /// <summary>Gets the tags of a silo.</summary>
     /// <param name="silo">The silo.</param>
@@ -47,7 +47,7 @@ public sealed class GossipSilos
     /// <param name="tag">The tag, which is case-sensitive.</param>
     /// <returns>The silos.</returns>
     /// <exception cref="GossipStateException">The node was not started.</exception>
-    public IEnumerable<SiloAddress> WithTag(string tag) => _node.View.WithTag(tag).Select(SiloTags.SiloOf).OfType<SiloAddress>();
+    public IEnumerable<SiloAddress> WithTag(string tag) => _node.View.WithTag(tag).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>();
 
     private global::Gossip.ClusterMember? Find(SiloAddress silo)
     {
@@ -69,7 +69,7 @@ public sealed class GossipSilos
         public ClusterView View { get; } = view;
 
         public Dictionary<SiloAddress, global::Gossip.ClusterMember> Members { get; } = view.Present
-            .Select(static member => (Silo: SiloTags.SiloOf(member), Member: member))
+            .Select(static member => (Silo: SiloAddressMetadata.SiloOf(member), Member: member))
             .Where(static item => item.Silo is not null)
             .GroupBy(static item => item.Silo!)
             .ToDictionary(static silo => silo.Key, static silo => silo.First().Member);

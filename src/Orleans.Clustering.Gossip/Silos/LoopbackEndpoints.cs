@@ -15,23 +15,23 @@ internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOp
     private static readonly EndpointOptions Defaults = new();
 
     private (SiloPort Silo, SiloPort Gateway)? _ports;
-    private bool _isAsking;
+    private bool _isResolvingOptions;
 
     public void PostConfigure(string? name, EndpointOptions options)
     {
         // The gossip options are resolved here instead of being injected, because they may themselves depend on EndpointOptions. For
         // example, a program may derive all its ports from the silo port.
-        if (_isAsking || IsConfigured())
+        if (_isResolvingOptions || IsConfigured())
         {
             return;
         }
 
-        _isAsking = true;
-        var loopback = PortOnLoopback(services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value);
-        _isAsking = false;
-        if (loopback is { } port)
+        _isResolvingOptions = true;
+        var gossipPort = PortOnLoopback(services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value);
+        _isResolvingOptions = false;
+        if (gossipPort is { } port)
         {
-            var (silo, gateway) = _ports ??= (SiloPort.Take(Defaults.SiloPort, port), SiloPort.Take(Defaults.GatewayPort, port));
+            var (silo, gateway) = _ports ??= (SiloPort.Reserve(Defaults.SiloPort, port), SiloPort.Reserve(Defaults.GatewayPort, port));
             (options.AdvertisedIPAddress, options.SiloPort, options.GatewayPort) = (IPAddress.Loopback, silo.Number, gateway.Number);
         }
     }

@@ -16,22 +16,22 @@ namespace Orleans.Clustering.Gossip;
 internal sealed partial class MajorityWatch(SiloNode silo, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<MajorityWatch> logger) : SiloTask
 {
     /// <summary>The number of consecutive failed reads after which the silo ends.</summary>
-    private const int Failures = 4;
+    private const int MaxConsecutiveFailures = 4;
 
     /// <summary>The time that Orleans allows for flushing logs before it ends a process.</summary>
-    private static readonly TimeSpan EndingTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LogFlushTime = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Gets the largest <see cref="GossipClusteringOptions.StopWithoutMajorityAfter"/> that still ends this silo before other silos can activate its
     /// grains.
     /// </summary>
-    public static TimeSpan Longest(GossipClusteringOptions options, ClusterMembershipOptions orleans)
+    public static TimeSpan GetMaxStopWithoutMajorityAfter(GossipClusteringOptions options, ClusterMembershipOptions membership)
     {
         // Orleans votes a silo dead after NumMissedProbesLimit failed probes. The first one is not counted, because it can fail as soon as the silo is cut off,
         // without waiting for its timeout.
-        var probes = orleans.MinProbeTimeout.TotalSeconds * (orleans.NumMissedProbesLimit - 1);
-        var earliest = options.ReportDeaths ? Math.Min(probes, options.ReportDeathsAfter.TotalSeconds) : probes;
-        return TimeSpan.FromSeconds(Math.Min(earliest, TimeSpan.SecondsPerDay)) - EndingTime;
+        var probeSeconds = membership.MinProbeTimeout.TotalSeconds * (membership.NumMissedProbesLimit - 1);
+        var earliestDeathSeconds = options.ReportDeaths ? Math.Min(probeSeconds, options.ReportDeathsAfter.TotalSeconds) : probeSeconds;
+        return TimeSpan.FromSeconds(Math.Min(earliestDeathSeconds, TimeSpan.SecondsPerDay)) - LogFlushTime;
     }
 
     protected override async Task RunAsync()
@@ -43,8 +43,8 @@ internal sealed partial class MajorityWatch(SiloNode silo, IServiceProvider serv
 
         // The limit must cover one period for each failed read, plus one more. The majority can be lost just after a successful read, and a full period then
         // passes before the next read starts.
-        var period = limit / (Failures + 1);
-        for (var failures = 0; failures < Failures;)
+        var period = limit / (MaxConsecutiveFailures + 1);
+        for (var failures = 0; failures < MaxConsecutiveFailures;)
         {
             var next = Task.Delay(period, TimeProvider.System, Stopping);
             failures = await silo.HasMajorityAsync(period, Stopping).ConfigureAwait(false) ? 0 : failures + 1;
@@ -52,8 +52,8 @@ internal sealed partial class MajorityWatch(SiloNode silo, IServiceProvider serv
         }
 
         LogLost(limit);
-        var errors = (IFatalErrorHandler)services.GetService(typeof(IFatalErrorHandler))!;
-        errors.OnFatalException(this, $"This silo could not reach a majority of the voters for {limit}.", null);
+        var fatalErrorHandler = (IFatalErrorHandler)services.GetService(typeof(IFatalErrorHandler))!;
+        fatalErrorHandler.OnFatalException(this, $"This silo could not reach a majority of the voters for {limit}.", null);
     }
 
     [LoggerMessage(EventId = 8, Level = LogLevel.Critical,

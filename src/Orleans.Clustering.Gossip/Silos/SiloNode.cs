@@ -24,7 +24,7 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     /// How long this silo waits for gossip to detect that a killed silo at the same address is dead, as a fraction of <c>InitializationTimeout</c>. By default
     /// that is 15 s, which is longer than the detection takes.
     /// </summary>
-    private const double DeadPredecessorShare = 0.25;
+    private const double AddressWaitFraction = 0.25;
 
     private readonly IServiceProvider _services;
     private readonly GossipClusteringOptions _options;
@@ -34,7 +34,7 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     public SiloNode(GossipNode node, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<SiloNode> logger)
     {
         (Node, _options, _services) = (node, options.Value, services);
-        _start = new NodeStart(node, OpenAsync);
+        _start = new NodeStart(node, StartNodeAsync);
         var host = services.GetService<IHostApplicationLifetime>();
         Stopping = host?.ApplicationStopping ?? CancellationToken.None;
         Supersession = new TableSupersession(host, logger);
@@ -54,16 +54,16 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     public bool IsStopping => _isStopping || Stopping.IsCancellationRequested;
 
     /// <summary>Whether no other silo can be reached.</summary>
-    public bool IsAlone => Node.State != GossipNodeState.Running || Node.View.Present.All(member => member.IsLocal || SiloTags.SiloOf(member) is null);
+    public bool IsAlone => Node.State != GossipNodeState.Running || Node.View.Present.All(member => member.IsLocal || SiloAddressMetadata.SiloOf(member) is null);
 
     /// <summary>Whether the table can be read within a timeout. A successful read proves that a majority of the table's voters is reachable.</summary>
     public async Task<bool> HasMajorityAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(timeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(timeout);
         try
         {
-            await Node.Table.ReadAllAsync(patience.Token).ConfigureAwait(false);
+            await Node.Table.ReadAllAsync(timeoutSource.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
@@ -80,20 +80,20 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     /// because it treats the newest silo at an address as a restart.
     /// </summary>
     /// <exception cref="GossipClusteringException">Another silo still has the address after the wait, so it is running.</exception>
-    public async Task AwaitOwnAddressAsync(CancellationToken cancellationToken)
+    public async Task WaitUntilAddressIsFreeAsync(CancellationToken cancellationToken)
     {
-        if (Namesake() is null)
+        if (FindOtherSiloAtSameAddress() is null)
         {
             return;
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(_options.InitializationTimeout * DeadPredecessorShare);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(_options.InitializationTimeout * AddressWaitFraction);
         try
         {
-            await foreach (var _ in Node.WatchAsync(patience.Token).ConfigureAwait(false))
+            await foreach (var _ in Node.WatchAsync(timeoutSource.Token).ConfigureAwait(false))
             {
-                if (Namesake() is null)
+                if (FindOtherSiloAtSameAddress() is null)
                 {
                     return;
                 }
@@ -102,7 +102,7 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new GossipClusteringException(
-                $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {Namesake()?.Address}. Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints.");
+                $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints.");
         }
     }
 
@@ -118,15 +118,15 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
         return reason is null;
     }
 
-    private global::Gossip.ClusterMember? Namesake() =>
-        Silo is null ? null : Node.View.Present.FirstOrDefault(member => !member.IsLocal && SiloTags.SiloOf(member) is { } other && other.Endpoint.Equals(Silo.Endpoint));
+    private global::Gossip.ClusterMember? FindOtherSiloAtSameAddress() =>
+        Silo is null ? null : Node.View.Present.FirstOrDefault(member => !member.IsLocal && SiloAddressMetadata.SiloOf(member) is { } other && other.Endpoint.Equals(Silo.Endpoint));
 
-    private async Task OpenAsync()
+    private async Task StartNodeAsync()
     {
         Silo = _services.GetService<ILocalSiloDetails>()?.SiloAddress;
         if (Silo is not null)
         {
-            _options.Metadata[SiloTags.SiloKey] = SiloRow.KeyOf(Silo);
+            _options.Metadata[SiloAddressMetadata.SiloKey] = SiloRow.KeyOf(Silo);
         }
 
         await Node.StartAsync(Stopping).ConfigureAwait(false);

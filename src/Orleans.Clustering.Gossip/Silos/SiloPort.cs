@@ -9,30 +9,30 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed class SiloPort : IDisposable
 {
-    private const int Tries = 300;
+    private const int MaxAttempts = 300;
 
-    private readonly Socket? _claim;
+    private readonly Socket? _reservation;
 
-    private SiloPort(int number, Socket? claim) => (Number, _claim) = (number, claim);
+    private SiloPort(int number, Socket? reservation) => (Number, _reservation) = (number, reservation);
 
     public int Number { get; }
 
     /// <summary>Finds and reserves the first free port.</summary>
     /// <param name="first">The first port to try. If no port is free, this port is returned anyway, and options validation then rejects it.</param>
     /// <param name="except">A port to skip: the silo's gossip port, which is opened later.</param>
-    public static SiloPort Take(int first, int except)
+    public static SiloPort Reserve(int first, int except)
     {
-        for (var port = first; port < first + Tries; port++)
+        for (var port = first; port < first + MaxAttempts; port++)
         {
             var endpoint = new IPEndPoint(IPAddress.Loopback, port);
-            if (port != except && TryBind(endpoint, SocketType.Dgram, ProtocolType.Udp) is { } claim)
+            if (port != except && TryBind(endpoint, SocketType.Dgram, ProtocolType.Udp) is { } reservation)
             {
-                if (!IsTaken(endpoint))
+                if (!IsInUse(endpoint))
                 {
-                    return new SiloPort(port, claim);
+                    return new SiloPort(port, reservation);
                 }
 
-                claim.Dispose();
+                reservation.Dispose();
             }
         }
 
@@ -40,13 +40,13 @@ internal sealed class SiloPort : IDisposable
     }
 
     /// <summary>Whether a process listens at an endpoint.</summary>
-    public static bool IsTaken(IPEndPoint endpoint)
+    public static bool IsInUse(IPEndPoint endpoint)
     {
         using var probe = TryBind(endpoint, SocketType.Stream, ProtocolType.Tcp);
         return probe is null;
     }
 
-    public void Dispose() => _claim?.Dispose();
+    public void Dispose() => _reservation?.Dispose();
 
     /// <summary>
     /// Binds a socket, or returns null if the port is in use. Other errors are ignored, because the silo's listener reports them when it starts.

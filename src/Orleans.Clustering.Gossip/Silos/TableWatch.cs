@@ -13,15 +13,15 @@ internal sealed partial class TableWatch(SiloNode silo, IServiceProvider service
     /// How long to wait for Orleans' own notification of a change. The notification normally arrives within this time, and then no extra read is
     /// needed.
     /// </summary>
-    private static readonly TimeSpan Delivery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan NotificationDelay = TimeSpan.FromMilliseconds(250);
 
     protected override async Task RunAsync()
     {
-        var orleans = (IClusterMembershipService)services.GetService(typeof(IClusterMembershipService))!;
+        var membership = (IClusterMembershipService)services.GetService(typeof(IClusterMembershipService))!;
         await foreach (var version in silo.Node.Table.WatchAsync(Stopping).ConfigureAwait(false))
         {
-            await Task.Delay(Delivery, TimeProvider.System, Stopping).ConfigureAwait(false);
-            await ReadAsync(orleans, new MembershipVersion(version)).ConfigureAwait(false);
+            await Task.Delay(NotificationDelay, TimeProvider.System, Stopping).ConfigureAwait(false);
+            await RefreshAsync(membership, new MembershipVersion(version)).ConfigureAwait(false);
         }
     }
 
@@ -29,20 +29,20 @@ internal sealed partial class TableWatch(SiloNode silo, IServiceProvider service
     /// Reads the table until Orleans has seen the given version, at most twice. Orleans may answer the first refresh with a read that began before the version
     /// existed, so a second one can be needed. If the second read still returns a lower version, the table has been replaced by a new one.
     /// </summary>
-    internal async Task ReadAsync(IClusterMembershipService orleans, MembershipVersion version)
+    internal async Task RefreshAsync(IClusterMembershipService membership, MembershipVersion version)
     {
-        for (var reads = 0; reads < 2 && orleans.CurrentSnapshot.Version < version;)
+        for (var reads = 0; reads < 2 && membership.CurrentSnapshot.Version < version;)
         {
             try
             {
                 // No version is passed, so that Orleans reads only once. Given a version, Orleans would wait for it, possibly forever.
-                await orleans.Refresh(default, Stopping).ConfigureAwait(false);
+                await membership.Refresh(default, Stopping).ConfigureAwait(false);
                 reads++;
             }
             catch (Exception e) when (!Stopping.IsCancellationRequested)
             {
                 LogUnread(e);
-                await Task.Delay(Delivery, TimeProvider.System, Stopping).ConfigureAwait(false);
+                await Task.Delay(NotificationDelay, TimeProvider.System, Stopping).ConfigureAwait(false);
             }
         }
     }

@@ -10,13 +10,13 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed class GossipGrainStorage(string name, SiloStore store, IGrainStorageSerializer serializer, IActivatorProvider activators) : IGrainStorage
 {
-    private readonly string _prefix = $"{SiloStore.Root}state/{Uri.EscapeDataString(name)}/";
+    private readonly string _prefix = $"{SiloStore.KeyPrefix}state/{Uri.EscapeDataString(name)}/";
 
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         ArgumentNullException.ThrowIfNull(grainState);
         var entry = await store.Entries.GetAsync(KeyOf(stateName, grainId)).ConfigureAwait(false);
-        grainState.State = (entry is null ? default : serializer.Deserialize<T>(new BinaryData(entry.Value.ReadBytes()))) ?? New<T>();
+        grainState.State = (entry is null ? default : serializer.Deserialize<T>(new BinaryData(entry.Value.ReadBytes()))) ?? CreateDefaultState<T>();
         (grainState.ETag, grainState.RecordExists) = (entry is null ? null : SiloStore.EtagOf(entry.Version), entry is not null);
     }
 
@@ -25,7 +25,7 @@ internal sealed class GossipGrainStorage(string name, SiloStore store, IGrainSto
         ArgumentNullException.ThrowIfNull(grainState);
         var value = MessagePayload.FromBytes(serializer.Serialize(grainState.State).ToMemory());
         var condition = new SetOptions { IfAbsent = IsNew(grainState), IfVersion = VersionOf(grainState) };
-        var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition).ConfigureAwait(false) ?? throw Outdated(stateName, grainId, grainState);
+        var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition).ConfigureAwait(false) ?? throw EtagMismatchError(stateName, grainId, grainState);
         (grainState.ETag, grainState.RecordExists) = (SiloStore.EtagOf(entry.Version), true);
     }
 
@@ -35,10 +35,10 @@ internal sealed class GossipGrainStorage(string name, SiloStore store, IGrainSto
         var key = KeyOf(stateName, grainId);
         if (!(IsNew(grainState) ? await store.Entries.GetAsync(key).ConfigureAwait(false) is null : await store.Entries.DeleteAsync(key, VersionOf(grainState)).ConfigureAwait(false)))
         {
-            throw Outdated(stateName, grainId, grainState);
+            throw EtagMismatchError(stateName, grainId, grainState);
         }
 
-        (grainState.State, grainState.ETag, grainState.RecordExists) = (New<T>(), null, false);
+        (grainState.State, grainState.ETag, grainState.RecordExists) = (CreateDefaultState<T>(), null, false);
     }
 
     private static bool IsNew<T>(IGrainState<T> state) => string.IsNullOrEmpty(state.ETag);
@@ -46,10 +46,10 @@ internal sealed class GossipGrainStorage(string name, SiloStore store, IGrainSto
     /// <summary>Gets the version that the grain last read. An etag from another storage provider maps to 0, which matches no entry.</summary>
     private static long? VersionOf<T>(IGrainState<T> state) => IsNew(state) ? null : SiloStore.VersionOf(state.ETag) ?? 0;
 
-    private static InconsistentStateException Outdated<T>(string stateName, GrainId grainId, IGrainState<T> state) =>
+    private static InconsistentStateException EtagMismatchError<T>(string stateName, GrainId grainId, IGrainState<T> state) =>
         new($"State '{stateName}' of grain {grainId} was changed by another activation after this activation read it. Orleans deactivates this activation, and the next call reads the new state.", storedEtag: null, state.ETag);
 
     private string KeyOf(string stateName, GrainId grainId) => $"{_prefix}{Uri.EscapeDataString(stateName)}/{grainId}";
 
-    private T New<T>() => activators.GetActivator<T>().Create();
+    private T CreateDefaultState<T>() => activators.GetActivator<T>().Create();
 }

@@ -5,7 +5,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Stores Orleans' reminders in the cluster's key-value store, one entry per reminder. An entry's version serves as the etag.</summary>
 internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
 {
-    public Task StartAsync(CancellationToken cancellationToken = default) => store.AwaitAsync(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken = default) => store.WaitUntilReadableAsync(cancellationToken);
 
     public async Task<ReminderTableData> ReadRows(GrainId grainId) => new((await ListAsync(ReminderRow.PrefixOf(grainId)).ConfigureAwait(false)).Where(reminder => reminder.GrainId == grainId));
 
@@ -13,32 +13,32 @@ internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
         new((await ListAsync(ReminderRow.PrefixOf(begin, end)).ConfigureAwait(false)).Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
-        await ReportAsync(store.Entries.GetAsync(ReminderRow.KeyOf(grainId, reminderName))).ConfigureAwait(false) is { } entry && ReminderRow.TryRead(entry, out var reminder) ? reminder : null;
+        await TranslateErrorsAsync(store.Entries.GetAsync(ReminderRow.KeyOf(grainId, reminderName))).ConfigureAwait(false) is { } entry && ReminderRow.TryRead(entry, out var reminder) ? reminder : null;
 
     /// <summary>Writes a reminder regardless of its etag, as Orleans' own reminder tables do.</summary>
     public async Task<string?> UpsertRow(ReminderEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        var written = await ReportAsync(store.Entries.SetAsync(ReminderRow.KeyOf(entry.GrainId, entry.ReminderName), MessagePayload.FromText(ReminderRow.ValueOf(entry)))).ConfigureAwait(false);
+        var written = await TranslateErrorsAsync(store.Entries.SetAsync(ReminderRow.KeyOf(entry.GrainId, entry.ReminderName), MessagePayload.FromText(ReminderRow.ValueOf(entry)))).ConfigureAwait(false);
         return SiloStore.EtagOf(written!.Version);
     }
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) =>
-        SiloStore.VersionOf(eTag) is { } version && await ReportAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version)).ConfigureAwait(false);
+        SiloStore.VersionOf(eTag) is { } version && await TranslateErrorsAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version)).ConfigureAwait(false);
 
     public async Task TestOnlyClearTable()
     {
-        foreach (var part in (await store.Entries.ListAsync(ReminderRow.All).ConfigureAwait(false)).Chunk(StoreTransaction.MaxCount))
+        foreach (var batch in (await store.Entries.ListAsync(ReminderRow.KeyPrefix).ConfigureAwait(false)).Chunk(StoreTransaction.MaxCount))
         {
-            await store.Entries.CommitAsync(changes => Array.ForEach(part, entry => changes.Delete(entry.Key))).ConfigureAwait(false);
+            await store.Entries.CommitAsync(changes => Array.ForEach(batch, entry => changes.Delete(entry.Key))).ConfigureAwait(false);
         }
     }
 
     private async Task<IEnumerable<ReminderEntry>> ListAsync(string prefix) =>
-        (await ReportAsync(store.Entries.ListAsync(prefix)).ConfigureAwait(false)).Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null).OfType<ReminderEntry>();
+        (await TranslateErrorsAsync(store.Entries.ListAsync(prefix)).ConfigureAwait(false)).Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null).OfType<ReminderEntry>();
 
     /// <summary>Converts store errors to Orleans' <c>ReminderException</c>, because Orleans can pass that type unchanged to a grain on another silo.</summary>
-    private static async Task<T> ReportAsync<T>(Task<T> call)
+    private static async Task<T> TranslateErrorsAsync<T>(Task<T> call)
     {
         try
         {

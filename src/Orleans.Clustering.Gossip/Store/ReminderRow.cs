@@ -11,20 +11,20 @@ namespace Orleans.Clustering.Gossip;
 internal static class ReminderRow
 {
     /// <summary>The prefix of all reminder keys.</summary>
-    public const string All = $"{SiloStore.Root}reminders/";
+    public const string KeyPrefix = $"{SiloStore.KeyPrefix}reminders/";
 
     private const int HashDigits = 8;
 
     public static string KeyOf(GrainId grain, string name) => $"{PrefixOf(grain)}{Uri.EscapeDataString(name)}/{grain}";
 
     /// <summary>Gets the key prefix of a grain's reminders. The few other grains with the same hash share it.</summary>
-    public static string PrefixOf(GrainId grain) => $"{All}{Digits(grain.GetUniformHashCode())}/";
+    public static string PrefixOf(GrainId grain) => $"{KeyPrefix}{FormatHash(grain.GetUniformHashCode())}/";
 
     /// <summary>Gets the longest prefix common to all keys whose hash is between begin and end.</summary>
     public static string PrefixOf(uint begin, uint end)
     {
-        var digits = Digits(begin);
-        return begin < end ? All + digits[..digits.AsSpan().CommonPrefixLength(Digits(end))] : All;
+        var digits = FormatHash(begin);
+        return begin < end ? KeyPrefix + digits[..digits.AsSpan().CommonPrefixLength(FormatHash(end))] : KeyPrefix;
     }
 
     /// <summary>Whether the hash is in (begin, end]. The range wraps around when begin is not less than end.</summary>
@@ -37,16 +37,16 @@ internal static class ReminderRow
     {
         reminder = null;
         if (entry.Value.Kind == PayloadKind.Text
-            && entry.Key[All.Length..].Split('/', 3) is [{ Length: HashDigits }, var name, var grain] && GrainId.TryParse(grain, CultureInfo.InvariantCulture, out var id)
+            && entry.Key[KeyPrefix.Length..].Split('/', 3) is [{ Length: HashDigits }, var name, var grain] && GrainId.TryParse(grain, CultureInfo.InvariantCulture, out var id)
             && entry.ReadText().Split(' ') is [var start, var period]
             && DateTime.TryParseExact(start, "O", CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var startAt)
-            && TimeSpan.TryParseExact(period, "c", CultureInfo.InvariantCulture, out var every))
+            && TimeSpan.TryParseExact(period, "c", CultureInfo.InvariantCulture, out var parsedPeriod))
         {
-            reminder = new ReminderEntry { GrainId = id, ReminderName = Uri.UnescapeDataString(name), StartAt = startAt, Period = every, ETag = SiloStore.EtagOf(entry.Version) };
+            reminder = new ReminderEntry { GrainId = id, ReminderName = Uri.UnescapeDataString(name), StartAt = startAt, Period = parsedPeriod, ETag = SiloStore.EtagOf(entry.Version) };
         }
 
         return reminder is not null;
     }
 
-    private static string Digits(uint hash) => hash.ToString("X8", CultureInfo.InvariantCulture);
+    private static string FormatHash(uint hash) => hash.ToString("X8", CultureInfo.InvariantCulture);
 }

@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class SiloStore(IServiceProvider services)
 {
     /// <summary>The prefix of all keys that this package writes.</summary>
-    public const string Root = "orleans/";
+    public const string KeyPrefix = "orleans/";
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
@@ -25,12 +25,12 @@ internal sealed class SiloStore(IServiceProvider services)
     /// start before that majority exists.
     /// </summary>
     /// <exception cref="GossipClusteringException">The store could not be read within <see cref="GossipClusteringOptions.InitializationTimeout"/>.</exception>
-    public async Task AwaitAsync(CancellationToken cancellationToken)
+    public async Task WaitUntilReadableAsync(CancellationToken cancellationToken)
     {
-        var time = services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.InitializationTimeout;
+        var timeout = services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.InitializationTimeout;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _silo.Stopping);
-        deadline.CancelAfter(time);
-        CoordinationUnavailableException? last = null;
+        deadline.CancelAfter(timeout);
+        CoordinationUnavailableException? lastError = null;
         try
         {
             await _silo.StartAsync(deadline.Token).ConfigureAwait(false);
@@ -41,19 +41,19 @@ internal sealed class SiloStore(IServiceProvider services)
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new GossipClusteringException($"The cluster's store could not be read within {time}. {last?.Message ?? "No node answered."}", last ?? (Exception)e);
+            throw new GossipClusteringException($"The cluster's store could not be read within {timeout}. {lastError?.Message ?? "No node answered."}", lastError ?? (Exception)e);
         }
 
         async Task<bool> IsReadableAsync()
         {
             try
             {
-                await Entries.GetAsync(Root, deadline.Token).ConfigureAwait(false);
+                await Entries.GetAsync(KeyPrefix, deadline.Token).ConfigureAwait(false);
                 return true;
             }
             catch (CoordinationUnavailableException e)
             {
-                last = e;
+                lastError = e;
                 return false;
             }
         }

@@ -16,7 +16,7 @@ internal sealed partial class GossipMembershipTable(
 {
     private readonly JoinTurn _turn = new();
     private readonly TableSupersession _supersession = silo.Supersession;
-    private readonly ShutdownFallback _shutdown = new(silo, membership.Value, logger);
+    private readonly ShutdownFallback _shutdownFallback = new(silo, membership.Value, logger);
 
     private ITableClient Table => silo.Node.Table;
 
@@ -40,20 +40,20 @@ internal sealed partial class GossipMembershipTable(
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silo.Stopping);
         deadline.CancelAfter(options.Value.InitializationTimeout);
-        TableUnavailableException? last = null;
+        TableUnavailableException? lastError = null;
         try
         {
             await silo.StartAsync(deadline.Token).ConfigureAwait(false);
-            while (!await IsReadableAsync(error => last = error, deadline.Token).ConfigureAwait(false))
+            while (!await IsReadableAsync(error => lastError = error, deadline.Token).ConfigureAwait(false))
             {
                 deadline.Token.ThrowIfCancellationRequested();
             }
 
-            await silo.AwaitOwnAddressAsync(deadline.Token).ConfigureAwait(false);
+            await silo.WaitUntilAddressIsFreeAsync(deadline.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new GossipClusteringException(Explain(last), last ?? (Exception)e);
+            throw new GossipClusteringException(DescribeInitializationFailure(lastError), lastError ?? (Exception)e);
         }
     }
 
@@ -65,18 +65,18 @@ internal sealed partial class GossipMembershipTable(
             await _turn.TakeAsync(Table, cancellationToken).ConfigureAwait(false);
         }
 
-        var (table, isOld) = await _shutdown.ReadAsync(token => _supersession.WatchAsync(Table.ReadAllAsync(token)), cancellationToken).ConfigureAwait(false);
+        var (table, isCached) = await _shutdownFallback.ReadAsync(token => _supersession.StopHostIfSupersededAsync(Table.ReadAllAsync(token)), cancellationToken).ConfigureAwait(false);
 
         // A cached table is returned only during shutdown, when Orleans' next write will be skipped. Orleans still adds one to the version for that write.
         // Report the version one lower, so that Orleans arrives at a version that exists.
-        return ToOrleans(table, lower: isOld ? 1 : 0);
+        return ToOrleans(table, versionDecrement: isCached ? 1 : 0);
     }
 
     public async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        return ToOrleans(await _supersession.WatchAsync(Table.ReadRowAsync(SiloRow.KeyOf(key), cancellationToken)).ConfigureAwait(false));
+        return ToOrleans(await _supersession.StopHostIfSupersededAsync(Table.ReadRowAsync(SiloRow.KeyOf(key), cancellationToken)).ConfigureAwait(false));
     }
 
     public async Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken)
@@ -85,9 +85,9 @@ internal sealed partial class GossipMembershipTable(
         ArgumentNullException.ThrowIfNull(tableVersion);
         var (key, row, isDead) = (SiloRow.KeyOf(entry.SiloAddress), SiloRow.Write(entry), entry.Status == SiloStatus.Dead);
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        var won = await _supersession.WatchAsync(Table.InsertRowAsync(key, row, Expected(tableVersion), isDead, cancellationToken)).ConfigureAwait(false);
-        await EndTurnAsync(entry, won).ConfigureAwait(false);
-        return won;
+        var succeeded = await _supersession.StopHostIfSupersededAsync(Table.InsertRowAsync(key, row, ToExpectedVersion(tableVersion), isDead, cancellationToken)).ConfigureAwait(false);
+        await EndTurnAsync(entry, succeeded).ConfigureAwait(false);
+        return succeeded;
     }
 
     public async Task<bool> UpdateRowAsync(MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken)
@@ -97,10 +97,10 @@ internal sealed partial class GossipMembershipTable(
         ArgumentNullException.ThrowIfNull(tableVersion);
         var (key, row, isDead) = (SiloRow.KeyOf(entry.SiloAddress), SiloRow.Write(entry), entry.Status == SiloStatus.Dead);
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        var won = await _shutdown.WriteAsync(
-            entry, token => _supersession.WatchAsync(ReplaceAsync(key, row, etag, Expected(tableVersion), isDead, token)), cancellationToken).ConfigureAwait(false);
-        await EndTurnAsync(entry, won).ConfigureAwait(false);
-        return won;
+        var succeeded = await _shutdownFallback.WriteAsync(
+            entry, token => _supersession.StopHostIfSupersededAsync(UpdateEvenIfTerminalAsync(key, row, etag, ToExpectedVersion(tableVersion), isDead, token)), cancellationToken).ConfigureAwait(false);
+        await EndTurnAsync(entry, succeeded).ConfigureAwait(false);
+        return succeeded;
     }
 
     public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken)
@@ -114,7 +114,7 @@ internal sealed partial class GossipMembershipTable(
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
     {
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        await _supersession.WatchAsync(Table.CleanupDefunctAsync(beforeDate, SiloLastSeen.OfDeadSilo, TableCleanupScope.Terminal, cancellationToken)).ConfigureAwait(false);
+        await _supersession.StopHostIfSupersededAsync(Table.CleanupDefunctAsync(beforeDate, SiloLastSeen.GetIfDead, TableCleanupScope.Terminal, cancellationToken)).ConfigureAwait(false);
     }
 
     public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken)
@@ -132,7 +132,7 @@ internal sealed partial class GossipMembershipTable(
     /// Updates a row, even that of a dead silo. The underlying table marks such a row as terminal, and refuses to clear the mark. The update must still
     /// succeed, because <see cref="IMembershipTable.UpdateRow"/> may fail only for an outdated etag or a missing row.
     /// </summary>
-    private async Task<bool> ReplaceAsync(string key, byte[] row, string etag, global::Gossip.TableVersion version, bool isDead, CancellationToken cancellationToken)
+    private async Task<bool> UpdateEvenIfTerminalAsync(string key, byte[] row, string etag, global::Gossip.TableVersion version, bool isDead, CancellationToken cancellationToken)
     {
         try
         {
@@ -149,9 +149,9 @@ internal sealed partial class GossipMembershipTable(
     /// Gets the table version that a write expects to find. Orleans passes the number of the version that the write will create, together with the
     /// etag of the version that it read.
     /// </summary>
-    private static global::Gossip.TableVersion Expected(TableVersion version) => new(Math.Max(version.Version - 1, 0), version.VersionEtag);
+    private static global::Gossip.TableVersion ToExpectedVersion(TableVersion version) => new(Math.Max(version.Version - 1, 0), version.VersionEtag);
 
-    private static MembershipTableData ToOrleans(TableSnapshot table, int lower = 0)
+    private static MembershipTableData ToOrleans(TableSnapshot table, int versionDecrement = 0)
     {
         var rows = new List<Tuple<MembershipEntry, string>>(table.Rows.Length);
         foreach (var row in table.Rows)
@@ -159,35 +159,35 @@ internal sealed partial class GossipMembershipTable(
             rows.Add(Tuple.Create(SiloLastSeen.EntryOf(row), row.Etag));
         }
 
-        return new MembershipTableData(rows, new TableVersion(table.Version.Number - lower, table.Version.Etag));
+        return new MembershipTableData(rows, new TableVersion(table.Version.Number - versionDecrement, table.Version.Etag));
     }
 
-    private async Task<bool> IsReadableAsync(Action<TableUnavailableException> failed, CancellationToken cancellationToken)
+    private async Task<bool> IsReadableAsync(Action<TableUnavailableException> onError, CancellationToken cancellationToken)
     {
         try
         {
-            await _supersession.WatchAsync(Table.ReadAllAsync(cancellationToken)).ConfigureAwait(false);
+            await _supersession.StopHostIfSupersededAsync(Table.ReadAllAsync(cancellationToken)).ConfigureAwait(false);
             return true;
         }
         catch (TableUnavailableException e)
         {
-            failed(e);
+            onError(e);
             LogWaiting(e.Message);
             return false;
         }
     }
 
-    private ValueTask EndTurnAsync(MembershipEntry entry, bool won) =>
-        entry.SiloAddress.Equals(silo.Silo) ? _turn.EndAsync(hasJoined: won && entry.Status == SiloStatus.Active) : ValueTask.CompletedTask;
+    private ValueTask EndTurnAsync(MembershipEntry entry, bool succeeded) =>
+        entry.SiloAddress.Equals(silo.Silo) ? _turn.EndAsync(hasJoined: succeeded && entry.Status == SiloStatus.Active) : ValueTask.CompletedTask;
 
-    private string Explain(TableUnavailableException? last)
+    private string DescribeInitializationFailure(TableUnavailableException? lastError)
     {
         var seeds = options.Value.Seeds.Count == 0 ? "No seeds are configured" : $"The seeds are {string.Join(", ", options.Value.Seeds.Select(static seed => GossipAddress.Parse(seed)))}";
         var found = silo.Node.State == GossipNodeState.Running
             ? $"{silo.Node.View.Present.Count() - 1} other members were found"
             : $"the node is {silo.Node.State}";
-        var why = silo.IsStopping ? "The host stopped before the membership table could be used" : $"The membership table could not be used within {options.Value.InitializationTimeout}";
-        return $"{why}. {seeds}; {found}. {last?.Message ?? "No node answered."}";
+        var headline = silo.IsStopping ? "The host stopped before the membership table could be used" : $"The membership table could not be used within {options.Value.InitializationTimeout}";
+        return $"{headline}. {seeds}; {found}. {lastError?.Message ?? "No node answered."}";
     }
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "Waiting for the membership table. {Reason}")]

@@ -18,7 +18,7 @@ internal sealed class JoinTurn
         if (_isJoining)
         {
             await EndAsync().ConfigureAwait(false);
-            await KeepAsync(await table.TakeTurnAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
+            await ReplaceTurnAsync(await table.TakeTurnAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
         }
     }
 
@@ -27,8 +27,8 @@ internal sealed class JoinTurn
     public ValueTask EndAsync(bool hasJoined = false)
     {
         _isJoining &= !hasJoined;
-        return KeepAsync(null);
+        return ReplaceTurnAsync(null);
     }
 
-    private ValueTask KeepAsync(IAsyncDisposable? turn) => Interlocked.Exchange(ref _turn, turn) is { } before ? before.DisposeAsync() : ValueTask.CompletedTask;
+    private ValueTask ReplaceTurnAsync(IAsyncDisposable? turn) => Interlocked.Exchange(ref _turn, turn) is { } previous ? previous.DisposeAsync() : ValueTask.CompletedTask;
 }

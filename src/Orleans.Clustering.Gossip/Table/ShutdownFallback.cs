@@ -20,7 +20,7 @@ namespace Orleans.Clustering.Gossip;
 /// wait for. Silos that start later treat this silo as crashed.
 /// </para>
 /// </remarks>
-internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipOptions orleans, ILogger logger)
+internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipOptions membershipOptions, ILogger logger)
 {
     /// <summary>
     /// The timeout of each call to the table while a silo shuts down without reachable peers. A shutdown makes a few calls, and should finish within
@@ -28,19 +28,19 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
     /// </summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly bool _usesLivenessGossip = orleans.UseLivenessGossip;
-    private TableSnapshot? _last;
+    private readonly bool _usesLivenessGossip = membershipOptions.UseLivenessGossip;
+    private TableSnapshot? _cachedTable;
     private volatile bool _isUnavailable;
 
     /// <summary>Reads the table.</summary>
     /// <returns>The table, and whether it is a cached copy that is returned because the table did not answer.</returns>
-    public async Task<(TableSnapshot Table, bool IsOld)> ReadAsync(Func<CancellationToken, Task<TableSnapshot>> read, CancellationToken cancellationToken)
+    public async Task<(TableSnapshot Table, bool IsCached)> ReadAsync(Func<CancellationToken, Task<TableSnapshot>> read, CancellationToken cancellationToken)
     {
         if (!SkipsTable)
         {
             try
             {
-                return (_last = await AskAsync(read, cancellationToken).ConfigureAwait(false), false);
+                return (_cachedTable = await CallTableAsync(read, cancellationToken).ConfigureAwait(false), false);
             }
             catch (TimeoutException)
             {
@@ -48,7 +48,7 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
             }
         }
 
-        return (_last!, true);
+        return (_cachedTable!, true);
     }
 
     public async Task<bool> WriteAsync(MembershipEntry entry, Func<CancellationToken, Task<bool>> write, CancellationToken cancellationToken)
@@ -59,7 +59,7 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
         }
 
         var skips = SkipsTable;
-        orleans.UseLivenessGossip = _usesLivenessGossip && !skips; // Orleans reads this option after each write
+        membershipOptions.UseLivenessGossip = _usesLivenessGossip && !skips; // Orleans reads this option after each write
         if (skips)
         {
             LogNotWritten(entry.Status);
@@ -68,7 +68,7 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
 
         try
         {
-            return await AskAsync(write, cancellationToken).ConfigureAwait(false);
+            return await CallTableAsync(write, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -78,18 +78,18 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
     }
 
     /// <exception cref="TimeoutException">The table does not answer, and this silo need not wait for it.</exception>
-    private async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    private async Task<T> CallTableAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
         if (!MaySkipTable)
         {
             return await call(cancellationToken).ConfigureAwait(false);
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(CallTimeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(CallTimeout);
         try
         {
-            return await call(patience.Token).ConfigureAwait(false);
+            return await call(timeoutSource.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TableUnavailableException or TableSupersededException or OperationCanceledException && !cancellationToken.IsCancellationRequested && MaySkipTable)
         {
@@ -97,9 +97,9 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
         }
     }
 
-    private bool SkipsTable => (_isUnavailable || silo.Supersession.HasHappened) && MaySkipTable;
+    private bool SkipsTable => (_isUnavailable || silo.Supersession.IsSuperseded) && MaySkipTable;
 
-    private bool MaySkipTable => silo.IsStopping && (silo.IsAlone || silo.Supersession.HasHappened) && _last is not null;
+    private bool MaySkipTable => silo.IsStopping && (silo.IsAlone || silo.Supersession.IsSuperseded) && _cachedTable is not null;
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
         Message = "This silo is shutting down, but its status {Status} could not be written to the membership table. Either no other silo can be reached, or a successor replaced the table. Other silos will treat this silo as crashed.")]

@@ -21,7 +21,7 @@ internal static class SiloLastSeen
     }
 
     /// <summary>Gets the time when a dead silo was last seen, or null if the silo is not dead.</summary>
-    public static DateTimeOffset? OfDeadSilo(TableRow row)
+    public static DateTimeOffset? GetIfDead(TableRow row)
     {
         var entry = EntryOf(row);
         if (entry.Status != SiloStatus.Dead)

@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 internal static class SiloRow
 {
     private const byte Version = 1;
-    private const int NoList = -1;
+    private const int NullListCount = -1;
 
     /// <summary>
     /// The maximum number of suspicions (votes to declare the silo dead) per row. No silo collects that many, so a row with more is damaged.
@@ -22,26 +22,26 @@ internal static class SiloRow
     public static byte[] Write(MembershipEntry entry)
     {
         using var bytes = new MemoryStream();
-        using (var to = new BinaryWriter(bytes, Encoding.UTF8))
+        using (var writer = new BinaryWriter(bytes, Encoding.UTF8))
         {
-            to.Write(Version);
-            to.Write(KeyOf(entry.SiloAddress));
-            to.Write((byte)entry.Status);
-            to.Write(entry.SuspectTimes?.Count ?? NoList);
+            writer.Write(Version);
+            writer.Write(KeyOf(entry.SiloAddress));
+            writer.Write((byte)entry.Status);
+            writer.Write(entry.SuspectTimes?.Count ?? NullListCount);
             foreach (var (silo, time) in entry.SuspectTimes ?? [])
             {
-                to.Write(KeyOf(silo));
-                to.Write(time.Ticks);
+                writer.Write(KeyOf(silo));
+                writer.Write(time.Ticks);
             }
 
-            to.Write(entry.ProxyPort);
-            WriteText(to, entry.HostName);
-            WriteText(to, entry.SiloName);
-            WriteText(to, entry.RoleName);
-            to.Write(entry.UpdateZone);
-            to.Write(entry.FaultZone);
-            to.Write(entry.StartTime.Ticks);
-            to.Write(entry.IAmAliveTime.Ticks);
+            writer.Write(entry.ProxyPort);
+            WriteText(writer, entry.HostName);
+            WriteText(writer, entry.SiloName);
+            WriteText(writer, entry.RoleName);
+            writer.Write(entry.UpdateZone);
+            writer.Write(entry.FaultZone);
+            writer.Write(entry.StartTime.Ticks);
+            writer.Write(entry.IAmAliveTime.Ticks);
         }
 
         return bytes.ToArray();
@@ -53,27 +53,27 @@ internal static class SiloRow
     {
         try
         {
-            using var from = new BinaryReader(new MemoryStream(row.ToArray(), writable: false), Encoding.UTF8);
-            if (from.ReadByte() is var version && version != Version)
+            using var reader = new BinaryReader(new MemoryStream(row.ToArray(), writable: false), Encoding.UTF8);
+            if (reader.ReadByte() is var version && version != Version)
             {
                 throw new InvalidDataException($"A silo's row has format {version}, but this version of the library reads only {Version}. Upgrade all silos to the newest library version in use in the cluster.");
             }
 
             var entry = new MembershipEntry
             {
-                SiloAddress = SiloAddress.FromParsableString(from.ReadString()),
-                Status = (SiloStatus)from.ReadByte(),
-                SuspectTimes = ReadSuspicions(from),
-                ProxyPort = from.ReadInt32(),
-                HostName = ReadText(from)!,
-                SiloName = ReadText(from)!,
-                RoleName = ReadText(from),
-                UpdateZone = from.ReadInt32(),
-                FaultZone = from.ReadInt32(),
-                StartTime = ReadTime(from),
-                IAmAliveTime = ReadTime(from),
+                SiloAddress = SiloAddress.FromParsableString(reader.ReadString()),
+                Status = (SiloStatus)reader.ReadByte(),
+                SuspectTimes = ReadSuspicions(reader),
+                ProxyPort = reader.ReadInt32(),
+                HostName = ReadText(reader)!,
+                SiloName = ReadText(reader)!,
+                RoleName = ReadText(reader),
+                UpdateZone = reader.ReadInt32(),
+                FaultZone = reader.ReadInt32(),
+                StartTime = ReadTime(reader),
+                IAmAliveTime = ReadTime(reader),
             };
-            return from.BaseStream.Position == from.BaseStream.Length ? entry : throw new InvalidDataException("A silo's row has extra bytes at its end.");
+            return reader.BaseStream.Position == reader.BaseStream.Length ? entry : throw new InvalidDataException("A silo's row has extra bytes at its end.");
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or ArgumentException or IOException)
         {
@@ -81,10 +81,10 @@ internal static class SiloRow
         }
     }
 
-    private static List<Tuple<SiloAddress, DateTime>>? ReadSuspicions(BinaryReader from)
+    private static List<Tuple<SiloAddress, DateTime>>? ReadSuspicions(BinaryReader reader)
     {
-        var count = from.ReadInt32();
-        if (count == NoList)
+        var count = reader.ReadInt32();
+        if (count == NullListCount)
         {
             return null;
         }
@@ -97,22 +97,22 @@ internal static class SiloRow
         var list = new List<Tuple<SiloAddress, DateTime>>();
         for (var i = 0; i < count; i++)
         {
-            list.Add(Tuple.Create(SiloAddress.FromParsableString(from.ReadString()), ReadTime(from)));
+            list.Add(Tuple.Create(SiloAddress.FromParsableString(reader.ReadString()), ReadTime(reader)));
         }
 
         return list;
     }
 
-    private static DateTime ReadTime(BinaryReader from) => new(from.ReadInt64(), DateTimeKind.Utc);
+    private static DateTime ReadTime(BinaryReader reader) => new(reader.ReadInt64(), DateTimeKind.Utc);
 
-    private static void WriteText(BinaryWriter to, string? text)
+    private static void WriteText(BinaryWriter writer, string? text)
     {
-        to.Write(text is not null);
+        writer.Write(text is not null);
         if (text is not null)
         {
-            to.Write(text);
+            writer.Write(text);
         }
     }
 
-    private static string? ReadText(BinaryReader from) => from.ReadBoolean() ? from.ReadString() : null;
+    private static string? ReadText(BinaryReader reader) => reader.ReadBoolean() ? reader.ReadString() : null;
 }

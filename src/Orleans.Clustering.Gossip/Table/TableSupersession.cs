@@ -10,12 +10,12 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed partial class TableSupersession(IHostApplicationLifetime? host, ILogger logger)
 {
-    private int _hasHappened;
+    private int _isSuperseded;
 
-    public bool HasHappened => Volatile.Read(ref _hasHappened) != 0;
+    public bool IsSuperseded => Volatile.Read(ref _isSuperseded) != 0;
 
     /// <summary>Awaits a call to the table, and stops the host if the call throws <see cref="TableSupersededException"/>.</summary>
-    public async Task<T> WatchAsync<T>(Task<T> call)
+    public async Task<T> StopHostIfSupersededAsync<T>(Task<T> call)
     {
         try
         {
@@ -23,7 +23,7 @@ internal sealed partial class TableSupersession(IHostApplicationLifetime? host, 
         }
         catch (TableSupersededException e)
         {
-            if (Interlocked.Exchange(ref _hasHappened, 1) == 0)
+            if (Interlocked.Exchange(ref _isSuperseded, 1) == 0)
             {
                 LogSuperseded(e.Message);
 

@@ -35,7 +35,7 @@ internal static class ReportedHistory
             {
                 // A successful write made the next version. A failed write was slower than the one that made it.
                 var next = new TableVersion(asked.Version + 1, operation.Expected.Stamp + 1);
-                operation.Result = new TableResult(answered.Won == true ? TableOutcome.Done : TableOutcome.Lost, next);
+                operation.Result = new TableResult(answered.Won == true ? TableOutcome.Done : TableOutcome.Conflict, next);
             }
         }
 

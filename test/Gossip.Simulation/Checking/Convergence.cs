@@ -89,7 +89,7 @@ internal sealed class Convergence(SimWorld world)
     private static string? ContentDifference(SimNode subject, Member member)
     {
         var own = subject.Self.Facts;
-        if (SayTheSame(member.Facts.Mark().Facts, own.Mark().Facts))
+        if (SayTheSame(member.Facts.CreateSavepoint().Facts, own.CreateSavepoint().Facts))
         {
             return null; // equal sources give equal tags and metadata, and comparing the sources is much faster
         }

@@ -39,9 +39,9 @@ internal sealed partial class CoordinationNode
         Maintenance = world.Plant.Keeper(Counts),
         Bootstrap = new BootstrapPlan(BootstrapKind.Listed, world.Nodes.Take(Math.Min(3, world.Nodes.Count)).Select(node => node.Address).ToImmutableArray()),
         IsDurable = world.Setup.IsDurable,
-        Boots = Life,
+        OpenCount = Life,
         RandomSeed = world.Random.NextUInt64(),
-        BootstrapTiming = new BootstrapTiming { Completeness = TimeSpan.FromSeconds(1), NoticeTimeout = TimeSpan.FromSeconds(0.5), Listening = TimeSpan.Zero },
+        BootstrapTiming = new BootstrapTiming { MissingNodesTimeout = TimeSpan.FromSeconds(1), NoticeTimeout = TimeSpan.FromSeconds(0.5), VolatileStartDelay = TimeSpan.Zero },
         VoterTiming = new VoterTiming { Period = TimeSpan.FromMilliseconds(500), DurableTimeout = TimeSpan.FromSeconds(20), VolatileTimeout = TimeSpan.FromSeconds(5) },
         SuccessionTiming = new SuccessionTiming { LossDelay = TimeSpan.FromSeconds(1), MissingDelay = TimeSpan.FromSeconds(3), RecoveryDelay = TimeSpan.FromSeconds(8) },
     };

@@ -55,7 +55,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     public bool IsRenewing => _changes.Values.Any(static change => change is RenewLease);
 
     /// <summary>Whether the node considers a granted lock held at this moment.</summary>
-    public bool IsLeaseValid => IsUp && Agent.Term is { } term && term.Left(Clock.Now) > TimeSpan.Zero;
+    public bool IsLeaseValid => IsUp && Agent.Validity is { } term && term.GetRemaining(Clock.Now) > TimeSpan.Zero;
 
     public void Start()
     {
@@ -244,7 +244,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.Above(world.Plant.Floor((long)Clock.Now.WallMicros))), world.Plant.Deadline(change, Clock.Now.Ticks, deadline));
+            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(world.Plant.Floor((long)Clock.Now.WallMicros))), world.Plant.Deadline(change, Clock.Now.Ticks, deadline));
         }
 
         foreach (var item in news)

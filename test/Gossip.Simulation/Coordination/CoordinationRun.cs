@@ -66,7 +66,7 @@ internal static class CoordinationRun
 
         if (!world.Run(TimeSpan.FromMinutes(1), () => witness.Engine.Lineage.Parent == parent.Incarnation))
         {
-            throw new ViolationException(Progress, $"no successor: {witness.Engine.Diagnosis(witness.Clock.Now.Ticks)}");
+            throw new ViolationException(Progress, $"no successor: {witness.Engine.DescribeUnavailability(witness.Clock.Now.Ticks)}");
         }
     }
 
@@ -92,7 +92,7 @@ internal static class CoordinationRun
         if (!world.Run(bound, () => users.All(user => user.Key.Granted > user.Value)))
         {
             throw new ViolationException(Progress, $"{users.Count(user => user.Key.Granted == user.Value)} of {users.Count} users got no lock: "
-                + string.Join("; ", world.Nodes.Select(node => $"{node.Index}: {node.Engine.Diagnosis(node.Clock.Now.Ticks)} leads {node.Engine.IsLeading}, {node.Engine.Waiting} calls wait, {node.Agent.Claims} claims")));
+                + string.Join("; ", world.Nodes.Select(node => $"{node.Index}: {node.Engine.DescribeUnavailability(node.Clock.Now.Ticks)} leads {node.Engine.IsLeading}, {node.Engine.WaitingCount} calls wait, {node.Agent.ClaimCount} claims")));
         }
     }
 }

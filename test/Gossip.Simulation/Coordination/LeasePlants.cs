@@ -15,14 +15,14 @@ internal sealed class RenewalWithoutRound : CoordinationPlant
 /// <summary>A holder counts its lease from the moment at which the renewal was answered.</summary>
 internal sealed class CountFromAnswer : CoordinationPlant
 {
-    private static readonly FieldInfo Term = typeof(LockAgent).GetField("_term", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LockAgent), "_term");
+    private static readonly FieldInfo Term = typeof(LockAgent).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LockAgent), "_validity");
 
     public override void OnResult(LockAgent agent, Moment now, long ticket, CoordinationChange change, CoordinationResult? result)
     {
         agent.OnResult(now, ticket, result);
-        if (agent.Term is { } term && change is OpenLease or RenewLease && result?.Outcome == CoordinationOutcome.Done)
+        if (agent.Validity is { } term && change is OpenLease or RenewLease && result?.Outcome == CoordinationOutcome.Done)
         {
-            Term.SetValue(agent, term with { Sent = term.Clock.Read(now) });
+            Term.SetValue(agent, term with { SentAt = term.Clock.Read(now) });
         }
     }
 }
@@ -36,11 +36,11 @@ internal sealed class OldCounts : CoordinationPlant
     {
         private bool _hasBegun;
 
-        public override void Begin(long now)
+        public override void OnBecameCoordinator(long now)
         {
             if (!_hasBegun)
             {
-                base.Begin(now);
+                base.OnBecameCoordinator(now);
             }
 
             _hasBegun = true;
@@ -57,18 +57,18 @@ internal sealed class IgnoredGap : CoordinationPlant
     {
         private long _last;
 
-        public override void Begin(long now)
+        public override void OnBecameCoordinator(long now)
         {
             _last = now;
-            base.Begin(now);
+            base.OnBecameCoordinator(now);
         }
 
         public override void OnTick(long now) => Fill(now);
 
-        public override ReadOnlyMemory<byte> Due(long now, IRegisterState state)
+        public override ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state)
         {
             Fill(now);
-            return base.Due(now, state);
+            return base.GetDueChange(now, state);
         }
 
         private void Fill(long now)
@@ -91,7 +91,7 @@ internal sealed class SingleRelease : CoordinationPlant
     public override long Deadline(CoordinationChange change, long now, long deadline) => change is ReleaseLock ? now + Patience : deadline;
 
     public override void OnResult(LockAgent agent, Moment now, long ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(
-        now, ticket, change is ReleaseLock ? result ?? new CoordinationResult(CoordinationOutcome.Done, 0) : result is null ? null : result with { Held = [] });
+        now, ticket, change is ReleaseLock ? result ?? new CoordinationResult(CoordinationOutcome.Done, 0) : result is null ? null : result with { HeldLocks = [] });
 }
 
 /// <summary>Passes everything on.</summary>
@@ -99,13 +99,13 @@ internal abstract class KeeperDecorator(IRegisterMaintenance inner) : IRegisterM
 {
     public long NextDeadline => inner.NextDeadline;
 
-    public virtual void Begin(long now) => inner.Begin(now);
+    public virtual void OnBecameCoordinator(long now) => inner.OnBecameCoordinator(now);
 
     public virtual void OnTick(long now) => inner.OnTick(now);
 
-    public virtual void Receive(long now, Change change) => inner.Receive(now, change);
+    public virtual void OnChangeReceived(long now, Change change) => inner.OnChangeReceived(now, change);
 
-    public virtual ReadOnlyMemory<byte> Due(long now, IRegisterState state) => inner.Due(now, state);
+    public virtual ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state) => inner.GetDueChange(now, state);
 
     public virtual void OnChosen(long now, IRegisterState state) => inner.OnChosen(now, state);
 

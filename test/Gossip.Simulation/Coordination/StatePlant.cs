@@ -44,14 +44,14 @@ internal abstract class StatePlant : CoordinationPlant
 
         public ReadOnlyMemory<byte> Save() => inner.Save();
 
-        public ReadOnlyMemory<byte> Succeed(long above) => OperationFormat.TryRead(inner.Succeed(above).Span, out var restore)
+        public ReadOnlyMemory<byte> CreateSuccessorChange(long above) => OperationFormat.TryRead(inner.CreateSuccessorChange(above).Span, out var restore)
             ? OperationFormat.Encode(new RestoreState(plant.Succeed(inner, ((RestoreState)restore).State)))
             : default;
     }
 
     private sealed class Unwrapping(IRegisterMaintenance inner) : KeeperDecorator(inner)
     {
-        public override ReadOnlyMemory<byte> Due(long now, IRegisterState state) => base.Due(now, ((StateDecorator)state).Inner);
+        public override ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state) => base.GetDueChange(now, ((StateDecorator)state).Inner);
 
         public override void OnChosen(long now, IRegisterState state) => base.OnChosen(now, ((StateDecorator)state).Inner);
 

@@ -84,7 +84,7 @@ internal sealed class ForgottenFrames : LanePlant
         lane = lane with { Acked = Math.Max(lane.Acked, 1) - 1 };
         if (lane.Number != 0 && !_seen.Add((sender, lane.Target, lane.Lane, lane.Number)))
         {
-            lane = lane with { Lane = lane.Lane + 1, Number = 1, IsKnown = false };
+            lane = lane with { Lane = lane.Lane + 1, Number = 1, IsEstablished = false };
         }
 
         return [];

@@ -36,7 +36,7 @@ internal sealed class AgreementCluster
 
         foreach (var id in Ids[..seats])
         {
-            _acceptors[id].Handle(new Install(Ballot.None, Opening) { Register = Opening.Id(default), To = id }, out _);
+            _acceptors[id].Handle(new Install(Ballot.None, Opening) { Register = Opening.GetRegisterId(default), To = id }, out _);
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class AgreementCluster
         var outbox = new ProposerOutbox();
         var proposer = new Proposer(Life(node, generation), Timing, new SeededRandom((ulong)node), outbox);
         _proposers.Add((proposer, outbox));
-        proposer.Follow(Now, Opening.Id(default), Opening.Configuration, null);
+        proposer.Follow(Now, Opening.GetRegisterId(default), Opening.Configuration, null);
         return proposer;
     }
 

@@ -43,7 +43,7 @@ public sealed class AgreementGoldenTests
             BootstrapIndex = 1,
             Lineage = new Lineage(Guid.Parse("c0c1c2c3-c4c5-c6c7-c8c9-cacbcccdcecf"), Guid.Empty, 0),
             Configuration = Configuration.Of(3, [Seat]),
-            Boots = 7,
+            OpenCount = 7,
         };
 
         Assert.Equal("0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf100118012a01613210b0b1b2b3b4b5b6b7b8b9babbbcbdbebf380242240a10c0c1c2c3c4c5c6c7c8c9cacbcccdcecf1210000000000000000000000000000000004a28080312240a10000102030405060708090a0b0c0d0e0f1210a0a1a2a3a4a5a6a7a8a9aaabacadaeaf5007", Convert.ToHexStringLower(notice.Encode()));
@@ -53,7 +53,7 @@ public sealed class AgreementGoldenTests
     [Fact]
     public void Notice_with_expected_nodes_and_a_lost_store_keeps_its_encoding()
     {
-        var notice = new AgreementNotice { Store = Seat.Store, Expect = 2, ExpectOf = 3, Process = 8, StoreObservations = [new StoreObservation(Seat.Store, 4, 5, IsAlternating: true)], LostStoreEpoch = 6 };
+        var notice = new AgreementNotice { Store = Seat.Store, Expect = 2, ExpectOf = 3, Generation = 8, StoreObservations = [new StoreObservation(Seat.Store, 4, 5, IsDuplicated: true)], LostStoreEpoch = 6 };
 
         Assert.Equal("0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf2a0058026003680872180a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf1004180520017806", Convert.ToHexStringLower(notice.Encode()));
         Assert.Equal((2, 3, 6L), AgreementNotice.Read(notice.Encode()) is { } read ? (read.Expect, read.ExpectOf, read.LostStoreEpoch) : default);

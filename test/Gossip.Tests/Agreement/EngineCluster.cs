@@ -54,7 +54,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
             Format = _format,
             IsClient = isClient,
             RandomSeed = _random.NextUInt64(),
-            Boots = isDurable ? life : 0,
+            OpenCount = isDurable ? life : 0,
         };
         var member = new Member(node, life, setup, isDurable ? before?.Log ?? [] : []);
         Members[node] = member;
@@ -80,7 +80,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
     {
         Members[node].LeavingSince = Now;
         Members[node].LeavesAt = Now + TimeSpan.FromSeconds(seconds).Ticks;
-        Members[node].Engine.Leave(Now);
+        Members[node].Engine.BeginShutdown(Now);
         CarryOut(Members[node]);
     }
 

@@ -68,7 +68,7 @@ public sealed class ReconfigurationTests
         Assert.Empty(_cluster.Reconfigured);
 
         _cluster.Loses = _ => false;
-        _cluster.Pass(AgreementCluster.Timing.StageResend);
+        _cluster.Pass(AgreementCluster.Timing.StageResendInterval);
 
         Assert.True(Assert.Single(_cluster.Reconfigured).Succeeded);
         Assert.Equal(2, proposer.Register.Epoch);
@@ -98,7 +98,7 @@ public sealed class ReconfigurationTests
         _cluster.Loses = request => request is Install;
         Reconfigure(first, _cluster.Ids[1..4]);
         Assert.Equal(1, first.Register.Epoch);
-        Assert.True(_cluster[1].Value!.Next is not null && _cluster[3].Value is null);
+        Assert.True(_cluster[1].Value!.NextConfiguration is not null && _cluster[3].Value is null);
 
         _cluster.Loses = _ => false;
         var second = _cluster.Proposer(11);
@@ -141,14 +141,14 @@ public sealed class ReconfigurationTests
         var (_, second) = SealAndInstall(only: 3);
         _cluster.Submit(second, new Change(new ChangeId(AgreementCluster.Life(11), 1), 1, default));
         var opening = _cluster[3].Value!;
-        second.Follow(_cluster.Now, opening.Id(default), opening.Configuration, null);
+        second.Follow(_cluster.Now, opening.GetRegisterId(default), opening.Configuration, null);
         _cluster.Deaf.Add(_cluster.Ids[3]);
         var third = _cluster.Proposer(12);
-        third.Follow(_cluster.Now, opening.Id(default), opening.Configuration, null);
+        third.Follow(_cluster.Now, opening.GetRegisterId(default), opening.Configuration, null);
 
-        third.Submit(_cluster.Now, 100, AgreementCluster.Change(12, 1, "b"), long.MaxValue, insist: true);
+        third.Submit(_cluster.Now, 100, AgreementCluster.Change(12, 1, "b"), long.MaxValue, takeOver: true);
         _cluster.Run();
-        _cluster.Pass(AgreementCluster.Timing.Resend * 4);
+        _cluster.Pass(AgreementCluster.Timing.ResendInterval * 4);
 
         Assert.Equal(Verdict.Decided, _cluster.Settled.Find(settled => settled.Ticket == 100).Verdict);
         Assert.Equal((2, "a b"), (third.Register.Epoch, AgreementCluster.Text(third.Chosen)));

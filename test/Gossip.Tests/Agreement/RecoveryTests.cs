@@ -22,8 +22,8 @@ public sealed class RecoveryTests
 
         var survey = Ask(2, recovers: false);
         Assert.Null(survey.Refusal);
-        Assert.Equal([Acceptor(2), Acceptor(3)], survey.Told.Select(told => told.From).Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
-        Assert.True(survey.Told[0].Height >= version && survey.Told[0].Register.Register == parent.Incarnation);
+        Assert.Equal([Acceptor(2), Acceptor(3)], survey.Copies.Select(told => told.From).Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
+        Assert.True(survey.Copies[0].Height >= version && survey.Copies[0].Register.Id == parent.Incarnation);
         Assert.Equal(parent.Incarnation, _cluster[2].Engine.Lineage.Incarnation);
 
         Assert.Null(Ask(2, recovers: true).Refusal);
@@ -82,7 +82,7 @@ public sealed class RecoveryTests
         Assert.Equal(parent.Incarnation, _cluster[1].Engine.Lineage.Incarnation);
         Assert.NotEqual(parent.Incarnation, _cluster[2].Engine.Lineage.Incarnation);
 
-        var answers = AnswersOf(2, new Proposal(new Change(new ChangeId(_cluster[1].Setup.Self, 1000), 1000, TableFormat.Encode(new ClearTable())), TimeSpan.FromSeconds(5), Insist: true, Position.Nowhere, parent.Incarnation));
+        var answers = AnswersOf(2, new Proposal(new Change(new ChangeId(_cluster[1].Setup.Self, 1000), 1000, TableFormat.Encode(new ClearTable())), TimeSpan.FromSeconds(5), TakeOver: true, Position.None, parent.Incarnation));
 
         Assert.Equal(Verdict.NotLeader, Assert.Single(answers).Verdict);
         Assert.Equal("a b", _cluster.Keys(2));
@@ -107,11 +107,11 @@ public sealed class RecoveryTests
         _cluster.Run(5);
         Assert.True(_cluster.Saw(2, AgreementEventKind.RivalSuccessor) && _cluster.Saw(3, AgreementEventKind.RivalSuccessor));
         Assert.NotEqual(_cluster[2].Engine.Lineage.Incarnation, _cluster[3].Engine.Lineage.Incarnation);
-        Assert.Null(_cluster[2].Engine.Supersession());
+        Assert.Null(_cluster[2].Engine.DescribeSupersedingRegister());
 
         _cluster[3].Engine.OnStoreFailed(_cluster.Now);
         _cluster.Run(1);
-        Assert.Contains("has its majority", _cluster[3].Engine.Supersession(), StringComparison.Ordinal);
+        Assert.Contains("has its majority", _cluster[3].Engine.DescribeSupersedingRegister(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -226,7 +226,7 @@ public sealed class RecoveryTests
         engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1));
         engine.Survey(recovers: true);
         engine.Wait(30); // the node's own store does not answer
-        Assert.Contains("votes for a successor that does not exist yet", engine.Engine.Diagnosis(engine.Now), StringComparison.Ordinal);
+        Assert.Contains("votes for a successor that does not exist yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
 
         engine.Outbox.Clear();
         engine.Converse(5);
@@ -240,13 +240,13 @@ public sealed class RecoveryTests
         before.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1));
         before.Survey(recovers: true);
         before.Wait(1);
-        var kept = before.Engine.Acceptor.Checkpoint();
+        var kept = before.Engine.Acceptor.CreateCheckpoint();
         Assert.Equal(0, kept.Value!.Configuration.Epoch);
 
         var engine = new LonelyEngine(2, hasSeat: false, then: acceptor => acceptor.Apply(kept), life: 2);
         engine.Hears(LonelyEngine.Here(0), LonelyEngine.Gone(1));
-        Assert.Equal(TableAcceptorState.Lost, engine.Engine.Diagnose(Acceptor(2), engine.Now).State);
-        Assert.Contains("recover the table", engine.Engine.Diagnosis(engine.Now), StringComparison.Ordinal);
+        Assert.Equal(TableAcceptorState.Lost, engine.Engine.DiagnoseVoter(Acceptor(2), engine.Now).State);
+        Assert.Contains("recover the table", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
         engine.Survey(recovers: true);
         engine.Converse(10);
         Assert.Equal(LonelyEngine.Lineage.Incarnation, engine.Engine.Lineage.Parent);
@@ -276,7 +276,7 @@ public sealed class RecoveryTests
 
         _cluster.Start(3, BootstrapPlan.Never, isDurable: true);
         _cluster.Run(10);
-        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.Diagnosis(_cluster.Now));
+        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.DescribeUnavailability(_cluster.Now));
         Assert.True(_cluster.Insert(3, "b"));
         return _cluster[0].Engine.Lineage;
     }

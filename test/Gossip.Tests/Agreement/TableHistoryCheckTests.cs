@@ -58,7 +58,7 @@ public sealed class TableHistoryCheckTests
     public void A_lost_write_is_seen()
     {
         var one = Table("a");
-        var without = new TableState { Version = new TableVersion(2, 2), Rows = one.Rows, Bytes = one.Bytes };
+        var without = new TableState { Version = new TableVersion(2, 2), Rows = one.Rows, SizeInBytes = one.SizeInBytes };
         AssertSeen(TableHistoryCheck.LostWrite, [Insert(0, 1, "a", 0, Done(1)), Insert(2, 3, "b", 1, Done(2)), Read(4, 5, without)]);
     }
 
@@ -71,7 +71,7 @@ public sealed class TableHistoryCheckTests
     {
         AssertSeen(TableHistoryCheck.SkippedVersion, [Insert(0, 1, "a", 0, Done(2))]);
         var (one, two) = Tables();
-        AssertSeen(TableHistoryCheck.SkippedVersion, [Insert(0, 1, "a", 0, Done(1)), Read(2, 3, new TableState { Version = new TableVersion(2, 2), Rows = one.Rows, Bytes = one.Bytes })]);
+        AssertSeen(TableHistoryCheck.SkippedVersion, [Insert(0, 1, "a", 0, Done(1)), Read(2, 3, new TableState { Version = new TableVersion(2, 2), Rows = one.Rows, SizeInBytes = one.SizeInBytes })]);
         Assert.NotEqual(one.Version, two.Version);
     }
 
@@ -79,13 +79,13 @@ public sealed class TableHistoryCheckTests
     public void A_torn_read_is_seen()
     {
         var (one, two) = Tables();
-        var torn = new TableState { Version = two.Version, Rows = one.Rows, Bytes = one.Bytes };
+        var torn = new TableState { Version = two.Version, Rows = one.Rows, SizeInBytes = one.SizeInBytes };
         AssertSeen(TableHistoryCheck.TornRead, [Insert(0, 1, "a", 0, Done(1)), Insert(2, 3, "b", 1, Done(2)), Read(4, 5, two), Read(6, 7, torn)]);
     }
 
     [Fact]
     public void Write_that_lost_without_a_rival_is_seen() =>
-        AssertSeen(TableHistoryCheck.Causality, [Insert(0, 1, "a", 0, new TableResult(TableOutcome.Lost, default))]);
+        AssertSeen(TableHistoryCheck.Causality, [Insert(0, 1, "a", 0, new TableResult(TableOutcome.Conflict, default))]);
 
     private static void AssertSeen(string rule, List<TableOperation> history)
     {

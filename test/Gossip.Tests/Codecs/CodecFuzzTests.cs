@@ -92,9 +92,9 @@ public sealed class CodecFuzzTests
         Assert.All(golden, each => Assert.True(each.Length < 400));
         Fuzz.Run($"decompression {compressor.Name}", golden, InflatedBound, 0, input =>
         {
-            if (compression.TryOpen(compressor.Id, input, out var payload, out var refusal))
+            if (compression.TryDecode(compressor.Id, input, out var payload, out var refusal))
             {
-                Assert.Equal(PayloadCompression.SizeOf(compressor.Id, input), payload.Length);
+                Assert.Equal(PayloadCompression.GetUncompressedSize(compressor.Id, input), payload.Length);
             }
             else
             {

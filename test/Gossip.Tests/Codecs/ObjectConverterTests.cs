@@ -174,15 +174,15 @@ public sealed class ObjectConverterTests
     [Fact]
     public void Collections_work_without_runtime_code_generation()
     {
-        var contracts = new MessagePackContracts(CodecJson.Default.Options, ImmutableDictionary<Type, MessagePackConverter>.Empty, format: null, MessagePackWriter.DefaultMaxDepth);
+        var contracts = new MessagePackContracts(CodecJson.Default.Options, ImmutableDictionary<Type, MessagePackConverter>.Empty, serializerOptions: null, MessagePackWriter.DefaultMaxDepth);
         var element = new MessagePackSlot(contracts, typeof(Pair));
         var pairs = new[] { new Pair { X = 1 }, new Pair { Y = 2 } };
-        Assert.Equal(pairs, Through(new BoxedSequenceConverterFactory().Make(CodecJson.Default.PairArray, element), pairs));
-        Assert.Equal([.. pairs], (List<Pair>)Through(new BoxedSequenceConverterFactory().Make(CodecJson.Default.ListPair, element), pairs.ToList()));
+        Assert.Equal(pairs, Through(new BoxedSequenceConverterFactory().CreateConverter(CodecJson.Default.PairArray, element), pairs));
+        Assert.Equal([.. pairs], (List<Pair>)Through(new BoxedSequenceConverterFactory().CreateConverter(CodecJson.Default.ListPair, element), pairs.ToList()));
         Dictionary<string, Pair> map = new() { ["a"] = pairs[0] };
         var key = new MessagePackSlot(contracts, typeof(string));
-        Assert.Equal(map, Through(new BoxedMapConverterFactory().Make(CodecJson.Default.DictionaryStringPair, key, element), map));
-        Assert.Throws<PayloadException>(() => Through(new BoxedSequenceConverterFactory().Make(CodecJson.Default.ImmutableArrayPair, element), pairs.ToImmutableArray()));
+        Assert.Equal(map, Through(new BoxedMapConverterFactory().CreateConverter(CodecJson.Default.DictionaryStringPair, key, element), map));
+        Assert.Throws<PayloadException>(() => Through(new BoxedSequenceConverterFactory().CreateConverter(CodecJson.Default.ImmutableArrayPair, element), pairs.ToImmutableArray()));
 
         static object Through(MessagePackConverter converter, object value)
         {

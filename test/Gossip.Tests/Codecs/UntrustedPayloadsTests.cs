@@ -19,7 +19,7 @@ public sealed class UntrustedPayloadsTests
 
         static (bool, int) Of(MessagePackSecurity chosen)
         {
-            var security = UntrustedPayloads.Security(MessagePackSerializerOptions.Standard.WithSecurity(chosen), 64);
+            var security = UntrustedPayloads.GetSecurity(MessagePackSerializerOptions.Standard.WithSecurity(chosen), 64);
             return (security.HashCollisionResistant, security.MaximumObjectGraphDepth);
         }
     }

@@ -59,7 +59,7 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
 
         Assert.Same(State, after);
         Assert.True(OperationFormat.TryReadResult(result.Span, out var answer));
-        Assert.Equal(CoordinationOutcome.Unknown, answer.Outcome);
+        Assert.Equal(CoordinationOutcome.Unsupported, answer.Outcome);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
         new OpenLease(Node(1), LeaseTime, "10.0.0.1:11511", Watches: true) { Floor = 5 },
         new RenewLease(7),
         new CloseLease(7),
-        new WatchState(7, Watches: true),
+        new SetWatching(7, Watches: true),
         new RequestLock(7, 3, "name", new LockTerms(4, IsShared: true), Waits: true),
         new ReleaseLock(7, 3, Node(2).Id),
         new WriteStore([new(StoreConditionKind.Version, "a", 5)], [new SetEntry("a", PayloadKind.Json, new byte[] { 1 }, TimeSpan.FromSeconds(1), 9), new DeleteEntry("b"), new AddToEntry("c", -4)]),
@@ -125,7 +125,7 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
         Request(b, 1, "x");
         Request(b, 2, "y", new LockTerms(3));
         Request(a, 2, "z", new LockTerms(IsShared: true));
-        Apply(new WatchState(b, Watches: true));
+        Apply(new SetWatching(b, Watches: true));
         Set("a", "1");
         Set("a", "2");
         Set("gone", "3");

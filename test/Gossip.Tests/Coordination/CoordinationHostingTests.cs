@@ -61,11 +61,11 @@ public sealed class CoordinationHostingTests
         await using var nodes = await CoordinationNodes.StartAsync();
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var table = nodes[0].Runtime.Table!;
-        var row = CoordinationRow.Read((await table.Client.ReadHiddenAsync(Token))!.Value.Span)!;
+        var row = CoordinationRow.Read((await table.Client.ReadHiddenRowAsync(Token))!.Value.Span)!;
 
         await table.Agreement.ChangeAsync(TableFormat.Encode(new ClearTable()), TimeSpan.FromMinutes(1), Token);
 
-        await Awaiting.UntilAsync(async () => await table.Client.ReadHiddenAsync(Token) is { } found && CoordinationRow.Read(found.Span)!.Lineage == row.Lineage);
+        await Awaiting.UntilAsync(async () => await table.Client.ReadHiddenRowAsync(Token) is { } found && CoordinationRow.Read(found.Span)!.Lineage == row.Lineage);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(await nodes.StartClientAsync(), "color"));
     }
 

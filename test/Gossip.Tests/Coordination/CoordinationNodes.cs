@@ -71,7 +71,7 @@ internal sealed class CoordinationNodes : IAsyncDisposable
         {
             foreach (var node in Cluster.Nodes)
             {
-                coordinator = node.Runtime.Coordination?.Host is { } host && await host.Agreement.AskAsync(static (engine, _) => engine.IsLeading, Token) ? node : coordinator;
+                coordinator = node.Runtime.Coordination?.Host is { } host && await host.Agreement.InvokeAsync(static (engine, _) => engine.IsLeading, Token) ? node : coordinator;
             }
 
             return coordinator is not null;

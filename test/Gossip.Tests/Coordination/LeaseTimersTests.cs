@@ -13,7 +13,7 @@ public sealed class LeaseTimersTests
     private CoordinationState _state = CoordinationState.Empty;
     private long _now = TimeSpan.FromHours(1).Ticks;
 
-    public LeaseTimersTests() => _counts.Begin(_now);
+    public LeaseTimersTests() => _counts.OnBecameCoordinator(_now);
 
     [Fact]
     public void Lease_ends_after_its_full_time_without_a_renewal()
@@ -36,7 +36,7 @@ public sealed class LeaseTimersTests
     {
         Open(1);
         Look(9);
-        _counts.Begin(_now);
+        _counts.OnBecameCoordinator(_now);
 
         Look(9.7);
         Assert.Single(_state.Locks.Leases);
@@ -91,7 +91,7 @@ public sealed class LeaseTimersTests
     {
         Set("a", 200);
         Look(150);
-        _counts.Begin(_now);
+        _counts.OnBecameCoordinator(_now);
 
         Look(79); // the clock is noted once a minute, at last after 120 s
         Assert.Single(_state.List(""));
@@ -102,10 +102,10 @@ public sealed class LeaseTimersTests
     [Fact]
     public void Successor_grants_locks_after_a_lease_time_with_one_coordinator()
     {
-        _state = (CoordinationState)CoordinationState.Empty.Apply(CoordinationState.Empty.Succeed(7).Span, out _);
-        _counts.Begin(_now);
+        _state = (CoordinationState)CoordinationState.Empty.Apply(CoordinationState.Empty.CreateSuccessorChange(7).Span, out _);
+        _counts.OnBecameCoordinator(_now);
         Look(8);
-        _counts.Begin(_now);
+        _counts.OnBecameCoordinator(_now);
 
         Look(9.7);
         Assert.True(_state.Locks.IsPaused);
@@ -130,14 +130,14 @@ public sealed class LeaseTimersTests
         Assert.Equal((Node(2), b, 4L, _state.FindLock("x")!.Holders.Keys.Single()), (to, news.Lease, news.Request, news.Token));
         _counts.Events.Clear();
 
-        Apply(new WatchState(watcher, Watches: true));
+        Apply(new SetWatching(watcher, Watches: true));
         Set("a", 0);
         _counts.OnChosen(_now, _state);
         Assert.Equal((Node(3), new CoordinationEvent(0, 0, 0, _state.Version)), Assert.Single(_counts.Events));
         _counts.Events.Clear();
 
         Apply(new RequestLock(a, 2, "free", LockTerms.Exclusive, Waits: true));
-        Apply(new WatchState(watcher, Watches: false));
+        Apply(new SetWatching(watcher, Watches: false));
         _counts.OnChosen(_now, _state);
         Assert.Empty(_counts.Events); // the answer contains the grant
     }
@@ -145,7 +145,7 @@ public sealed class LeaseTimersTests
     [Fact]
     public void Watching_nodes_get_one_event_for_changes_that_follow_each_other_closely()
     {
-        Apply(new WatchState(Open(1), Watches: true));
+        Apply(new SetWatching(Open(1), Watches: true));
         _counts.OnChosen(_now, _state);
         _counts.Events.Clear();
         for (var i = 0; i < 100; i++)
@@ -191,7 +191,7 @@ public sealed class LeaseTimersTests
         Round(new WriteStore([], [new SetEntry(key, PayloadKind.Text, default, TimeSpan.FromSeconds(timeToLive))]));
     }
 
-    private void Receive(CoordinationChange change) => _counts.Receive(_now, new Change(default, 0, OperationFormat.Encode(change)));
+    private void Receive(CoordinationChange change) => _counts.OnChangeReceived(_now, new Change(default, 0, OperationFormat.Encode(change)));
 
     /// <summary>Lets time pass, with a look at it as often as the coordinator wants.</summary>
     private void Look(double seconds)
@@ -211,7 +211,7 @@ public sealed class LeaseTimersTests
 
     private void Round(CoordinationChange? change = null)
     {
-        if (_counts.Due(_now, _state) is { IsEmpty: false } upkeep)
+        if (_counts.GetDueChange(_now, _state) is { IsEmpty: false } upkeep)
         {
             _state = (CoordinationState)_state.Apply(upkeep.Span, out _);
         }

@@ -54,10 +54,10 @@ public sealed class LockAgentTests
         _isCut = true;
 
         Pass(7.9);
-        Assert.True(_agent.Term!.Left(Now) > TimeSpan.Zero);
+        Assert.True(_agent.Validity!.GetRemaining(Now) > TimeSpan.Zero);
         Pass(0.2);
         Assert.Equal(LockUpdateKind.Lost, _news[^1].Kind);
-        Assert.Null(_agent.Term);
+        Assert.Null(_agent.Validity);
     }
 
     [Fact]
@@ -71,23 +71,23 @@ public sealed class LockAgentTests
 
         Answer(renewal);
 
-        Assert.InRange(_agent.Term!.Left(Now).TotalSeconds, 5.9, 6.1);
+        Assert.InRange(_agent.Validity!.GetRemaining(Now).TotalSeconds, 5.9, 6.1);
     }
 
     [Fact]
     public void Renewal_after_a_loss_begins_another_series()
     {
         Request("a");
-        var granted = _agent.Term!.Series;
+        var granted = _agent.Validity!.LeaseEpoch;
         Pass(5);
-        Assert.Equal(granted, _agent.Term!.Series);
+        Assert.Equal(granted, _agent.Validity!.LeaseEpoch);
 
         _steady += TimeSpan.FromSeconds(9.1).Ticks; // the process was paused
         _wall += TimeSpan.FromSeconds(9.1).Ticks;
         Pass(1);
 
         Assert.Equal(LockUpdateKind.Lost, _news[^1].Kind);
-        Assert.True(_agent.Term!.Series > granted);
+        Assert.True(_agent.Validity!.LeaseEpoch > granted);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class LockAgentTests
         Request("a");
         _wall += TimeSpan.FromSeconds(9.1).Ticks;
 
-        Assert.True(_agent.Term!.Left(Now) <= TimeSpan.Zero);
+        Assert.True(_agent.Validity!.GetRemaining(Now) <= TimeSpan.Zero);
         Pass(0.3);
         Assert.Equal(LockUpdateKind.Lost, _news[^1].Kind);
     }
@@ -109,7 +109,7 @@ public sealed class LockAgentTests
         Pass(0.3);
         _wall += TimeSpan.FromSeconds(9.1).Ticks;
 
-        Assert.True(_agent.Term!.Left(Now) <= TimeSpan.Zero);
+        Assert.True(_agent.Validity!.GetRemaining(Now) <= TimeSpan.Zero);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class LockAgentTests
 
         Assert.Equal((LockUpdateKind.Refused, CoordinationOutcome.Refused), (Assert.Single(_news).Kind, _news[0].Outcome));
         Assert.Empty(_state.FindLock("a")!.Waiting);
-        Assert.Equal(0, _agent.Claims);
+        Assert.Equal(0, _agent.ClaimCount);
     }
 
     [Fact]
@@ -286,7 +286,7 @@ public sealed class LockAgentTests
         CarryOut();
         Assert.Equal((LockUpdateKind.Refused, CoordinationOutcome.Full), (Assert.Single(_news).Kind, _news[0].Outcome));
         Assert.True(_news[0].Number > CoordinationLimits.MaxBytes);
-        Assert.Equal(0, _agent.Claims);
+        Assert.Equal(0, _agent.ClaimCount);
 
         Pass(0.9);
         Assert.Empty(_held);

@@ -70,7 +70,7 @@ public sealed class LockStateTests : CoordinationStateBench
         }
 
         Assert.Equal(leases[..3], HoldersOf("x"));
-        Assert.Equal((CoordinationOutcome.OtherTerms, 3L), (Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Outcome, Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Number));
+        Assert.Equal((CoordinationOutcome.PermitsMismatch, 3L), (Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Outcome, Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Number));
         Release(leases[1], 1);
         Assert.Equal([leases[0], leases[2], leases[3]], HoldersOf("x"));
     }
@@ -149,7 +149,7 @@ public sealed class LockStateTests : CoordinationStateBench
         var answer = Apply(new RenewLease(a));
 
         Assert.Same(before, State);
-        Assert.Equal((token, 7L), (answer.Held.Single().Token, answer.Held.Single().Request));
+        Assert.Equal((token, 7L), (answer.HeldLocks.Single().Token, answer.HeldLocks.Single().Request));
     }
 
     [Fact]
@@ -172,10 +172,10 @@ public sealed class LockStateTests : CoordinationStateBench
         var old = Open(1);
         var token = Request(old, 1, "x").Number;
         Set("stays", "1");
-        Write([], new SetEntry("ends", PayloadKind.Text, default, EndsWith: token));
+        Write([], new SetEntry("ends", PayloadKind.Text, default, BoundTo: token));
         var seen = State.Version + 100;
 
-        State = (CoordinationState)CoordinationState.Empty.Apply(State.Succeed(seen).Span, out _);
+        State = (CoordinationState)CoordinationState.Empty.Apply(State.CreateSuccessorChange(seen).Span, out _);
         var lease = Open(2);
 
         Assert.Equal(["stays"], State.List("").Select(entry => entry.Key));
@@ -192,7 +192,7 @@ public sealed class LockStateTests : CoordinationStateBench
     {
         var empty = new CoordinationFormat(TimeSpan.FromSeconds(30)).Empty;
 
-        var state = (CoordinationState)empty.Apply(empty.Succeed(7).Span, out _);
+        var state = (CoordinationState)empty.Apply(empty.CreateSuccessorChange(7).Span, out _);
 
         Assert.Equal((TimeSpan.FromSeconds(30), true), (state.Pause, state.Locks.IsPaused));
         Assert.True(state.Version > 7);
@@ -211,7 +211,7 @@ public sealed class LockStateTests : CoordinationStateBench
     [Fact]
     public void Tokens_begin_at_the_floor_when_a_register_begins_with_a_write()
     {
-        Apply(new WriteStore([], [new AddToEntry("count", 1)]).Above(1000));
+        Apply(new WriteStore([], [new AddToEntry("count", 1)]).WithFloor(1000));
 
         Assert.True(Request(Open(1), 1, "x").Number > 1000);
     }

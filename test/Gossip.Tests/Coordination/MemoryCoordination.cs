@@ -67,14 +67,14 @@ internal sealed class MemoryNode : ICoordination
         }
     }
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan patience, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long lease, request;
         CoordinationResult result;
         lock (_gate)
         {
             (lease, request) = (_lease, ++_requests);
-            result = _cluster.Apply(new RequestLock(lease, request, name, terms, Waits: patience != TimeSpan.Zero));
+            result = _cluster.Apply(new RequestLock(lease, request, name, terms, Waits: timeout != TimeSpan.Zero));
         }
 
         if (result.Outcome is CoordinationOutcome.Refused)
@@ -82,13 +82,13 @@ internal sealed class MemoryNode : ICoordination
             return null;
         }
 
-        if (result.Outcome == CoordinationOutcome.OtherTerms)
+        if (result.Outcome == CoordinationOutcome.PermitsMismatch)
         {
             throw new LockTermsException(name, terms.Permits, (int)result.Number);
         }
 
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(patience == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : patience);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(timeout == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : timeout);
         try
         {
             while (true)
@@ -99,7 +99,7 @@ internal sealed class MemoryNode : ICoordination
                     return new MemoryLock(_cluster, name, held.Key, lease, request);
                 }
 
-                await changed.WaitAsync(timeout.Token);
+                await changed.WaitAsync(deadline.Token);
             }
         }
         catch (OperationCanceledException)

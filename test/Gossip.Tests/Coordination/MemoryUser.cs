@@ -40,7 +40,7 @@ internal sealed class MemoryUser : ICoordinationNode
         _views.Publish(new ClusterView(_views.Current.Version + 1, member, [member]));
     }
 
-    public void Report(NodeEvent happened) => Events.Enqueue(happened);
+    public void Report(NodeEvent nodeEvent) => Events.Enqueue(nodeEvent);
 
     public async Task<ClusterView> WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken)
     {

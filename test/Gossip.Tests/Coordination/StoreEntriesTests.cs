@@ -37,7 +37,7 @@ public sealed class StoreEntriesTests : CoordinationStateBench
     {
         Set("text", "no number");
 
-        Assert.Equal(CoordinationOutcome.NoNumber, Write([], new AddToEntry("n", 1), new AddToEntry("text", 1)).Outcome);
+        Assert.Equal(CoordinationOutcome.InvalidNumber, Write([], new AddToEntry("n", 1), new AddToEntry("text", 1)).Outcome);
         Assert.Null(Get("n"));
         Assert.Equal(CoordinationOutcome.Done, Write([], new AddToEntry("n", 1), new DeleteEntry("text")).Outcome);
         Assert.Equal(["n"], State.List("").Select(entry => entry.Key));
@@ -49,9 +49,9 @@ public sealed class StoreEntriesTests : CoordinationStateBench
         Assert.Equal(5, Write([], new AddToEntry("n", 5)).Number);
         Assert.Equal(-2, Write([], new AddToEntry("n", -7)).Number);
         Assert.Equal("-2", Get("n"));
-        Assert.Equal(CoordinationOutcome.NoNumber, Write([], new AddToEntry("n", long.MinValue)).Outcome);
+        Assert.Equal(CoordinationOutcome.InvalidNumber, Write([], new AddToEntry("n", long.MinValue)).Outcome);
         Assert.Equal(long.MaxValue - 2, Write([], new AddToEntry("n", long.MaxValue)).Number);
-        Assert.Equal(CoordinationOutcome.NoNumber, Write([], new AddToEntry("n", 3)).Outcome);
+        Assert.Equal(CoordinationOutcome.InvalidNumber, Write([], new AddToEntry("n", 3)).Outcome);
     }
 
     [Fact]
@@ -72,13 +72,13 @@ public sealed class StoreEntriesTests : CoordinationStateBench
     {
         var (a, b) = (Open(1), Open(2));
         var token = Request(a, 1, "x").Number;
-        Write([], new SetEntry("lock", PayloadKind.Text, default, EndsWith: token), new SetEntry("lease", PayloadKind.Text, default, EndsWith: a), new SetEntry("other", PayloadKind.Text, default, EndsWith: b));
+        Write([], new SetEntry("lock", PayloadKind.Text, default, BoundTo: token), new SetEntry("lease", PayloadKind.Text, default, BoundTo: a), new SetEntry("other", PayloadKind.Text, default, BoundTo: b));
 
         Release(a, 1);
         Assert.Equal(["lease", "other"], State.List("").Select(entry => entry.Key));
         Apply(new CloseLease(a));
         Assert.Equal(["other"], State.List("").Select(entry => entry.Key));
-        Assert.Equal(CoordinationOutcome.Ended, Write([], new SetEntry("late", PayloadKind.Text, default, EndsWith: token)).Outcome);
+        Assert.Equal(CoordinationOutcome.Ended, Write([], new SetEntry("late", PayloadKind.Text, default, BoundTo: token)).Outcome);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class SeedEndpointsTests
     public void Endpoints_of_this_node_and_of_members_are_left_out(string self, string endpoints, string unknown)
     {
         var member = Read("127.0.0.1:8000");
-        var found = SeedEndpoints.Unknown([.. endpoints.Split(' ').Select(Read)], Read(self), endpoint => endpoint == member);
+        var found = SeedEndpoints.SelectUnknown([.. endpoints.Split(' ').Select(Read)], Read(self), endpoint => endpoint == member);
         Assert.Equal(unknown, string.Join(' ', found));
     }
 

@@ -19,10 +19,10 @@ public sealed class SeedSourcesTests : IDisposable
     {
         var second = new List<string> { "b", "a" };
         var sources = Sources(SeedProvider.From(_ => new(["a"])), SeedProvider.From(_ => new([.. second])));
-        Assert.Equal(["a", "b"], await sources.AskAsync(Token));
+        Assert.Equal(["a", "b"], await sources.QueryAsync(Token));
         second.Remove("b");
         second.Add("srv+c");
-        Assert.Equal(["a", "srv+c"], await sources.AskAsync(Token));
+        Assert.Equal(["a", "srv+c"], await sources.QueryAsync(Token));
     }
 
     [Fact]
@@ -30,17 +30,17 @@ public sealed class SeedSourcesTests : IDisposable
     {
         var fails = false;
         var sources = Sources(SeedProvider.From(_ => fails ? throw new InvalidOperationException("the registry is down") : new(["a"])), SeedProvider.From(_ => new(["b"])));
-        Assert.Equal(["a", "b"], await sources.AskAsync(Token));
+        Assert.Equal(["a", "b"], await sources.QueryAsync(Token));
         fails = true;
         for (var i = 0; i < 3; i++)
         {
-            Assert.Equal(["a", "b"], await sources.AskAsync(Token));
+            Assert.Equal(["a", "b"], await sources.QueryAsync(Token));
         }
 
         Assert.Equal(1, _log.Count("the registry is down"));
         Assert.Equal(1, _log.Count("keeps the provider's previous seeds (1)"));
         fails = false;
-        _ = await sources.AskAsync(Token);
+        _ = await sources.QueryAsync(Token);
         Assert.Equal(1, _log.Count("works again"));
     }
 
@@ -57,11 +57,11 @@ public sealed class SeedSourcesTests : IDisposable
             }));
         for (var i = 0; i < 2; i++)
         {
-            var asking = sources.AskAsync(Token);
+            var asking = sources.QueryAsync(Token);
             await Awaiting.UntilAsync(() => Volatile.Read(ref asked) == 1);
             await Awaiting.UntilAsync(() =>
             {
-                _clock.Advance(SeedSources.Timeout);
+                _clock.Advance(SeedSources.WaitTimeout);
                 return asking.IsCompleted;
             });
             Assert.Empty(await asking);
@@ -70,7 +70,7 @@ public sealed class SeedSourcesTests : IDisposable
         Assert.Equal(1, asked);
         Assert.Equal(1, _log.Count("did not answer within"));
         answer.SetResult(["a"]);
-        Assert.Equal(["a"], await sources.AskAsync(Token));
+        Assert.Equal(["a"], await sources.QueryAsync(Token));
     }
 
     [Fact]
@@ -86,11 +86,11 @@ public sealed class SeedSourcesTests : IDisposable
 
             return ["a"];
         }));
-        var said = sources.AskAsync(Token);
+        var said = sources.QueryAsync(Token);
         await Awaiting.UntilAsync(async () =>
         {
-            _clock.Advance(SeedSources.Timeout);
-            said = said.IsCompleted && (await said).Count == 0 ? sources.AskAsync(Token) : said;
+            _clock.Advance(SeedSources.WaitTimeout);
+            said = said.IsCompleted && (await said).Count == 0 ? sources.QueryAsync(Token) : said;
             return said.IsCompleted && (await said).Count == 1;
         });
         Assert.Equal(["a"], await said);
@@ -103,7 +103,7 @@ public sealed class SeedSourcesTests : IDisposable
         var sources = Sources(SeedProvider.From(_ => new(["a", "host:port", null!, ""])), SeedProvider.From(_ => new((IReadOnlyList<string>)null!)));
         for (var i = 0; i < 2; i++)
         {
-            Assert.Equal(["a"], await sources.AskAsync(Token));
+            Assert.Equal(["a"], await sources.QueryAsync(Token));
         }
 
         Assert.Equal(1, _log.Count("'host:port' is not a valid address: the port 'port' is not a number"));
@@ -115,10 +115,10 @@ public sealed class SeedSourcesTests : IDisposable
     {
         string[] seeds = [.. Enumerable.Range(0, SeedSources.MaxSeeds + 1).Select(i => $"n{i}")];
         var sources = Sources(SeedProvider.From(_ => new(seeds)));
-        Assert.Equal(seeds[..^1], await sources.AskAsync(Token));
-        Assert.Equal([seeds[^1]], sources.Later);
-        Assert.Equal([seeds[^1], .. seeds[..^2]], await sources.AskAsync(Token));
-        Assert.Equal([seeds[^2]], sources.Later);
+        Assert.Equal(seeds[..^1], await sources.QueryAsync(Token));
+        Assert.Equal([seeds[^1]], sources.DeferredSeeds);
+        Assert.Equal([seeds[^1], .. seeds[..^2]], await sources.QueryAsync(Token));
+        Assert.Equal([seeds[^2]], sources.DeferredSeeds);
         Assert.Equal(1, _log.Count("has 1025 seeds. The node tries 1024 of them at a time"));
     }
 
@@ -127,8 +127,8 @@ public sealed class SeedSourcesTests : IDisposable
     {
         string[] wrong = [.. Enumerable.Repeat("host:port", SeedSources.MaxSeeds)];
         var sources = Sources(SeedProvider.From(_ => new([.. wrong, "a", " A\n", "a:11511", "b"])));
-        Assert.Equal(["a", "b"], await sources.AskAsync(Token));
-        Assert.Equal(SeedSources.MaxRefusals, _log.Count("was left out"));
+        Assert.Equal(["a", "b"], await sources.QueryAsync(Token));
+        Assert.Equal(SeedSources.MaxLoggedMalformedSeeds, _log.Count("was left out"));
         Assert.Equal(1, _log.Count("1024 seeds from a function were left out"));
     }
 
@@ -141,19 +141,19 @@ public sealed class SeedSourcesTests : IDisposable
             var path = Path.Combine(directory.FullName, "seeds");
             var options = new GossipOptions { SeedsFile = path };
             Assert.True(options.HasSeedProviders);
-            var sources = SeedSources.Of(options.SeedsFile, options.SeedProviders, _clock, _log);
-            Assert.Empty(await sources.AskAsync(Token));
+            var sources = SeedSources.Create(options.SeedsFile, options.SeedProviders, _clock, _log);
+            Assert.Empty(await sources.QueryAsync(Token));
             Assert.Equal(1, _log.Count($"the file '{path}': the file does not exist. Create it with one address per line"));
 
             await File.WriteAllTextAsync(path, "# the first rack\n10.0.0.1 # old\r\n\n  srv+name\n", Token);
-            Assert.Equal(["10.0.0.1", "srv+name"], await sources.AskAsync(Token));
+            Assert.Equal(["10.0.0.1", "srv+name"], await sources.QueryAsync(Token));
             await File.WriteAllTextAsync(path, "10.0.0.2", Token);
-            Assert.Equal(["10.0.0.2"], await sources.AskAsync(Token));
+            Assert.Equal(["10.0.0.2"], await sources.QueryAsync(Token));
             File.Delete(path);
-            Assert.Equal(["10.0.0.2"], await sources.AskAsync(Token));
+            Assert.Equal(["10.0.0.2"], await sources.QueryAsync(Token));
 
             await File.WriteAllBytesAsync(path, new byte[(1024 * 1024) + 1], Token);
-            Assert.Equal(["10.0.0.2"], await sources.AskAsync(Token));
+            Assert.Equal(["10.0.0.2"], await sources.QueryAsync(Token));
             Assert.Equal(1, _log.Count("too many for a list of seeds"));
         }
         finally
@@ -167,11 +167,11 @@ public sealed class SeedSourcesTests : IDisposable
     {
         var variable = $"GOSSIP_SEEDS_{Guid.NewGuid():N}";
         var sources = Sources(SeedProvider.FromEnvironment(variable));
-        Assert.Empty(await sources.AskAsync(Token));
+        Assert.Empty(await sources.QueryAsync(Token));
         Environment.SetEnvironmentVariable(variable, "10.0.0.1,10.0.0.2; node-1\n[::1]:7000");
         try
         {
-            Assert.Equal(["10.0.0.1", "10.0.0.2", "node-1", "[::1]:7000"], await sources.AskAsync(Token));
+            Assert.Equal(["10.0.0.1", "10.0.0.2", "node-1", "[::1]:7000"], await sources.QueryAsync(Token));
         }
         finally
         {
@@ -185,9 +185,9 @@ public sealed class SeedSourcesTests : IDisposable
         var configuration = new ConfigurationManager();
         configuration["Gossip:Seeds:0"] = "a";
         var sources = Sources(SeedProvider.FromConfiguration(configuration.GetSection("Gossip:Seeds")));
-        Assert.Equal(["a"], await sources.AskAsync(Token));
+        Assert.Equal(["a"], await sources.QueryAsync(Token));
         configuration["Gossip:Seeds:1"] = "b";
-        Assert.Equal(["a", "b"], await sources.AskAsync(Token));
+        Assert.Equal(["a", "b"], await sources.QueryAsync(Token));
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class PacketHandlerTests
 
         Assert.InRange(pair.LargestAnswer, ValuesEach * ValueSize, LargestAnswer);
         Assert.All(names, name => Assert.Equal(a.Member(name).Facts.Position, b.Member(name).Facts.Position));
-        Assert.Equal(Talkers * ValuesEach, names.Sum(name => b.Member(name).Facts.Existing().Count()));
+        Assert.Equal(Talkers * ValuesEach, names.Sum(name => b.Member(name).Facts.ToChanges().Count()));
     }
 
     [Fact]

@@ -27,9 +27,9 @@ public sealed class AgreementParserFuzzTests
         Expect = 3,
         ExpectOf = 5,
         LostStoreEpoch = 4,
-        Boots = 5,
-        Process = 6,
-        StoreObservations = [new StoreObservation(Guid.AllBitsSet, 7, 8), new StoreObservation(AgreementCluster.Incarnation, 9, 10, IsAlternating: true)],
+        OpenCount = 5,
+        Generation = 6,
+        StoreObservations = [new StoreObservation(Guid.AllBitsSet, 7, 8), new StoreObservation(AgreementCluster.Incarnation, 9, 10, IsDuplicated: true)],
     };
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class AgreementParserFuzzTests
     {
         var read = AgreementNotice.Read(Notice.Encode())!;
         Assert.Equal(Notice.Encode(), read.Encode());
-        Assert.Equal((5L, 6UL), (read.Boots, read.Process));
+        Assert.Equal((5L, 6UL), (read.OpenCount, read.Generation));
         Assert.Equal(Notice.StoreObservations, read.StoreObservations);
     }
 
@@ -46,17 +46,17 @@ public sealed class AgreementParserFuzzTests
     {
         if (AgreementNotice.Read(input) is { } notice)
         {
-            Assert.True(notice is { Boots: >= 0, LostStoreEpoch: >= 0, BootstrapIndex: >= -1, StoreObservations.Length: <= Configuration.MaxAcceptors });
+            Assert.True(notice is { OpenCount: >= 0, LostStoreEpoch: >= 0, BootstrapIndex: >= -1, StoreObservations.Length: <= Configuration.MaxAcceptors });
             Assert.True(notice.Configuration is null or { Epoch: >= 0, Acceptors.Length: > 0 and <= Configuration.MaxAcceptors });
         }
     });
 
     [Fact]
-    public void Turn_parser_reads_or_refuses_any_bytes() => Fuzz.Run("turn", [TurnFormat.Encode(new TurnMessage(TurnStep.Ask, new Turn(AgreementCluster.Life(3), 4)))], 0, 0, static input =>
+    public void Turn_parser_reads_or_refuses_any_bytes() => Fuzz.Run("turn", [TurnFormat.Encode(new TurnMessage(TurnStep.Request, new Turn(AgreementCluster.Life(3), 4)))], 0, 0, static input =>
     {
         if (TurnFormat.TryRead(input, out var message))
         {
-            Assert.True(message.Step is >= TurnStep.Ask and <= TurnStep.End);
+            Assert.True(message.Step is >= TurnStep.Request and <= TurnStep.End);
         }
     });
 

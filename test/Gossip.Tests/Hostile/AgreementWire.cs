@@ -193,12 +193,12 @@ internal sealed class AgreementWire
     private void Conclude(Node node)
     {
         node.Results.AddRange(node.Outbox.Results);
-        foreach (var (_, number) in node.Outbox.Granted)
+        foreach (var (_, number) in node.Outbox.GrantedTurns)
         {
             node.Turns.Enqueue(number);
         }
 
-        _ = node.Engine.Diagnosis(_now); // the diagnosis of such a state must not fail, either
+        _ = node.Engine.DescribeUnavailability(_now); // the diagnosis of such a state must not fail, either
         node.Outbox.Clear();
     }
 
@@ -221,7 +221,7 @@ internal sealed class AgreementWire
                 IsDurable = index % 2 == 0,
                 RandomSeed = seed + (ulong)index,
                 VoterTiming = new VoterTiming { Period = TimeSpan.FromMilliseconds(20) },
-                BootstrapTiming = new BootstrapTiming { Completeness = TimeSpan.Zero, NoticeTimeout = TimeSpan.Zero, Stagger = TimeSpan.FromMilliseconds(20) },
+                BootstrapTiming = new BootstrapTiming { MissingNodesTimeout = TimeSpan.Zero, NoticeTimeout = TimeSpan.Zero, Stagger = TimeSpan.FromMilliseconds(20) },
             };
             Engine = new AgreementEngine(setup, new Acceptor(store), Outbox);
             Links = new AgreementLinks(null!, null!, null!, Self, null!, TableFormat.Instance, RegisterRole.Table); // it only reads

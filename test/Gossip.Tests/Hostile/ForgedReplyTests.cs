@@ -40,7 +40,7 @@ public sealed class ForgedReplyTests
         var cluster = new AgreementCluster(acceptors: 3, seats: 3);
         var outbox = new ClientOutbox();
         var client = new RegisterClient(AgreementCluster.Life(8), new ClientTiming(), new Gossip.Primitives.SeededRandom(1), outbox);
-        var register = cluster.Opening.Id(default);
+        var register = cluster.Opening.GetRegisterId(default);
         client.Follow(0, register, cluster.Opening.Configuration);
         client.Read(0, 1, long.MaxValue);
         var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [AgreementCluster.Id(9)])) { From = AgreementCluster.Id(9), Tag = outbox.Requests[0].Tag };

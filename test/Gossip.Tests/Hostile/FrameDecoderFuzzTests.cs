@@ -82,8 +82,8 @@ public sealed class FrameDecoderFuzzTests
     {
         while (!bytes.IsEmpty && !result.Failed)
         {
-            var count = Math.Min(decoder.GetFree().Length, bytes.Length);
-            bytes[..count].CopyTo(decoder.GetFree().Span);
+            var count = Math.Min(decoder.GetMemory().Length, bytes.Length);
+            bytes[..count].CopyTo(decoder.GetMemory().Span);
             decoder.Advance(count);
             bytes = bytes[count..];
             try

@@ -56,7 +56,7 @@ public sealed class MessageParserFuzzTests
         {
             Assert.True(statement.State is >= MemberState.Joining and <= MemberState.Left);
             Assert.False(statement.Subject.Id.IsNone);
-            Assert.True(statement.IsOfClient || !statement.Endpoint.IsNone);
+            Assert.True(statement.IsClient || !statement.Endpoint.IsNone);
         }
     });
 

@@ -168,7 +168,7 @@ public sealed class SealMutationTests
 
         public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId) => Refusals++;
 
-        public void OnNotUnderstood(in NodeEndpoint from, byte keyId)
+        public void OnRefusedByPeer(in NodeEndpoint from, byte keyId)
         {
         }
 

@@ -107,7 +107,7 @@ public sealed class VersionMismatchTests
         using var decoder = new FrameDecoder(GossipMessaging.MaxMessageSize);
         while (true)
         {
-            var size = await socket.ReceiveAsync(decoder.GetFree(), SocketFlags.None, Cancellation).AsTask().InTime();
+            var size = await socket.ReceiveAsync(decoder.GetMemory(), SocketFlags.None, Cancellation).AsTask().InTime();
             Assert.NotEqual(0, size);
             decoder.Advance(size);
             if (decoder.TryRead(out var packet))

@@ -24,7 +24,7 @@ public class ClientTests
         await Awaiting.UntilAsync(() => LocalCluster.Sees(client, cluster.Nodes.Last()).HasTag("late"));
 
         Assert.All(cluster.Nodes, node => Assert.Equal(3, node.View.Members.Length));
-        Assert.Equal(NodeEndpoint.Nowhere, client.RuntimeOrNull!.Sockets.LocalEndpoint);
+        Assert.Equal(NodeEndpoint.NotListening, client.RuntimeOrNull!.Sockets.LocalEndpoint);
         Assert.Equal(0, client.RuntimeOrNull!.Sockets.Counters.ConnectionsAccepted.Value);
     }
 

@@ -94,7 +94,7 @@ public sealed class LoopbackAllocationTests
 
         public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId) => Assert.Fail($"A packet was refused: {verdict}.");
 
-        public void OnNotUnderstood(in NodeEndpoint from, byte keyId)
+        public void OnRefusedByPeer(in NodeEndpoint from, byte keyId)
         {
         }
 

@@ -37,9 +37,9 @@ internal sealed class ReaderMeter(SocketTransport inner) : ITransport, ITranspor
         _sink!.OnDatagram(from, packet);
     }
 
-    public TimeSpan ReceiveTimeout(TimeSpan longest) => _sink!.ReceiveTimeout(longest);
+    public TimeSpan GetReceiveTimeout(TimeSpan longest) => _sink!.GetReceiveTimeout(longest);
 
-    public void OnQuiet() => _sink!.OnQuiet();
+    public void OnReceiveTimeout() => _sink!.OnReceiveTimeout();
 
     public ValueTask OnFrameAsync(ITransportConnection connection, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken) =>
         _sink!.OnFrameAsync(connection, packet, cancellationToken);

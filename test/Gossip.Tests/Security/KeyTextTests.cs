@@ -129,7 +129,7 @@ public sealed class KeyTextTests
         {
             try
             {
-                Assert.True(RingKey.IsSize(RingKey.Parse(text).Bytes.Length));
+                Assert.True(RingKey.IsValidSize(RingKey.Parse(text).Bytes.Length));
                 taken++;
             }
             catch (GossipKeyException e)

@@ -95,10 +95,10 @@ public class PacketSealerTests
         var packet = SealBench.Packet(A);
         var here = new SealScope("orders", "eu");
         var there = new SealScope("ordersx", "eu");
-        Span<byte> one = new byte[here.AssociatedSize];
-        Span<byte> other = new byte[there.AssociatedSize];
-        here.WriteAssociated(packet, one);
-        there.WriteAssociated(packet, other);
+        Span<byte> one = new byte[here.AssociatedDataSize];
+        Span<byte> other = new byte[there.AssociatedDataSize];
+        here.WriteAssociatedData(packet, one);
+        there.WriteAssociatedData(packet, other);
 
         Assert.False(one.SequenceEqual(other));
         Assert.True(one[..PacketHeader.Size].SequenceEqual(packet.AsSpan(0, PacketHeader.Size)));
@@ -147,7 +147,7 @@ public class PacketSealerTests
         Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
         var next = bench.Seal(SealBench.Packet(A));
         var forged = (byte[])next.Clone();
-        forged.AsSpan(PacketHeader.Size + SealFormat.BootSize, sizeof(ulong)).Fill(0xFF);
+        forged.AsSpan(PacketHeader.Size + SealFormat.BootNumberSize, sizeof(ulong)).Fill(0xFF);
 
         Assert.Equal(SealVerdict.BadTag, bench.Open(forged));
         Assert.Equal(SealVerdict.Opened, bench.Open(next));

@@ -92,7 +92,7 @@ public sealed class SealAllocationTests
         {
         }
 
-        public void OnNotUnderstood(in NodeEndpoint from, byte keyId)
+        public void OnRefusedByPeer(in NodeEndpoint from, byte keyId)
         {
         }
 

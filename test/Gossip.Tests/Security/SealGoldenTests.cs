@@ -54,10 +54,10 @@ public class SealGoldenTests
 
         Assert.Equal(packet.Length, lane.Seal(key, plain, packet));
         Assert.Equal(ChaCha20Packet, Convert.ToHexStringLower(packet));
-        Assert.Equal("cc20e82dfd9759b28b36ce6f240a561b", GossipKeyInfo.FingerprintText(key.Fingerprint));
+        Assert.Equal("cc20e82dfd9759b28b36ce6f240a561b", GossipKeyInfo.FormatFingerprint(key.Fingerprint));
 
         var opened = new byte[plain.Length];
-        Assert.True(lane.TryReopen(SealBench.Ring(KeyText.Format(key.Cipher, Key)), packet, opened));
+        Assert.True(lane.TryOpenOwnPacket(SealBench.Ring(KeyText.Format(key.Cipher, Key)), packet, opened));
         Assert.Equal(plain, opened);
     }
 

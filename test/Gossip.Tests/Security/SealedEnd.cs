@@ -42,7 +42,7 @@ internal sealed class SealedEnd : ISealedTransportOwner, IAsyncDisposable
 
     public void OnKeyMismatch(in NodeEndpoint dialled) => Mismatches.Writer.TryWrite(dialled);
 
-    public void OnNotUnderstood(in NodeEndpoint from, byte keyId) => NotUnderstood.Writer.TryWrite((from, keyId));
+    public void OnRefusedByPeer(in NodeEndpoint from, byte keyId) => NotUnderstood.Writer.TryWrite((from, keyId));
 
     public ValueTask DisposeAsync() => Transport.DisposeAsync();
 }

@@ -32,11 +32,11 @@ public sealed class CheckTests
     {
         var world = PlantedWorld.WarmUp();
         var lower = new NodeInstance(world.Nodes[1].Id, 1);
-        AssertViolates("view-history", "lets the generation", () => world.Change(0, _ => world.View(0, 1).Reincarnate(lower)));
+        AssertViolates("view-history", "lets the generation", () => world.Change(0, _ => world.View(0, 1).BeginGeneration(lower)));
 
         world = PlantedWorld.WarmUp();
         var higher = new NodeInstance(world.Nodes[1].Id, ulong.MaxValue - 1);
-        AssertViolates("view-history", "never was", () => world.Change(0, _ => world.View(0, 1).Reincarnate(higher)));
+        AssertViolates("view-history", "never was", () => world.Change(0, _ => world.View(0, 1).BeginGeneration(higher)));
     }
 
     [Theory]

@@ -48,11 +48,11 @@ public sealed class HeartbeatPublisherTests
         await cluster.Other.HeartbeatAsync("b", Noon, Token);
         SnapshotCache cache = new();
         var view = cluster.Gossip.Join('c').View;
-        Assert.Equal(Noon, cache.Of(cluster.Register.Known!, view).Find("b")!.Heartbeat);
+        Assert.Equal(Noon, cache.GetSnapshot(cluster.Register.Known!, view).Find("b")!.Heartbeat);
 
-        Assert.Null(cache.Of(old, view).Find("b"));
+        Assert.Null(cache.GetSnapshot(old, view).Find("b"));
         Insert(cluster, "c");
-        Assert.Equal(Noon, cache.Of(cluster.Register.Known!, view).Find("b")!.Heartbeat);
+        Assert.Equal(Noon, cache.GetSnapshot(cluster.Register.Known!, view).Find("b")!.Heartbeat);
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class HeartbeatPublisherTests
     {
         await using var cluster = new MemoryTableCluster();
         var longest = new string('k', TableLimits.MaxKeyBytes);
-        string[] keys = [longest, longest[1..] + "j", HeartbeatName.Of(longest), "short"];
+        string[] keys = [longest, longest[1..] + "j", HeartbeatName.FromKey(longest), "short"];
         for (var i = 0; i < keys.Length; i++)
         {
             Insert(cluster, keys[i]);
@@ -183,13 +183,13 @@ public sealed class HeartbeatPublisherTests
 
         TableGossip gossip = new();
         gossip.Observe(me.View);
-        Assert.Equal('z' - 'b', gossip.Changes);
+        Assert.Equal('z' - 'b', gossip.ChangeCount);
         Assert.Equal(0, Allocations.LeastOf(() => gossip.Observe(me.View)));
 
         members.Tell('b', "something", 1);
         var next = me.View;
         Assert.InRange(Allocations.LeastOf(() => gossip.Observe(next)), 0, 200);
-        Assert.Equal('z' - 'b', gossip.Changes);
+        Assert.Equal('z' - 'b', gossip.ChangeCount);
     }
 
     [Fact]
@@ -203,14 +203,14 @@ public sealed class HeartbeatPublisherTests
         var most = 0;
         var state = TableState.Empty.Apply(new InsertRow(default, "row", default, IsTerminal: false, Floor: 0), out _);
         TableSnapshot table = new(state.Version, [new TableRow("row", state.Rows["row"])]);
-        gossip.Raise("row", Noon);
+        gossip.RecordHeartbeat("row", Noon);
         members.Tell('a', TableFacts.HeartbeatPrefix + "still told", Noon);
         gossip.Observe(me.View);
         for (var round = 0; round < rounds; round++)
         {
             for (var row = 0; row < rowsPerRound; row++)
             {
-                gossip.Raise($"gone {round} {row}", Noon);
+                gossip.RecordHeartbeat($"gone {round} {row}", Noon);
             }
 
             gossip.Prune(table);
@@ -218,7 +218,7 @@ public sealed class HeartbeatPublisherTests
         }
 
         Assert.InRange(most, 2, 2000);
-        Assert.Equal((Noon, Noon), (gossip.Find("row"), gossip.Find("still told")));
+        Assert.Equal((Noon, Noon), (gossip.FindHeartbeat("row"), gossip.FindHeartbeat("still told")));
     }
 
     [Fact]
@@ -235,7 +235,7 @@ public sealed class HeartbeatPublisherTests
             for (var row = 0; row < rowsPerRound; row++)
             {
                 members.Tell('b', $"{TableFacts.HeartbeatPrefix}{round} {row}", Noon);
-                cache.Raise($"own {round} {row}", Noon);
+                cache.RecordHeartbeat($"own {round} {row}", Noon);
             }
 
             cache.Observe(me.View);
@@ -245,12 +245,12 @@ public sealed class HeartbeatPublisherTests
             }
         }
 
-        Assert.InRange(cache.Heartbeats, 1, 2000);
+        Assert.InRange(cache.HeartbeatCount, 1, 2000);
         members.Tell('b', TableFacts.HeartbeatPrefix + "still told", Noon);
         cache.Observe(me.View);
-        var count = cache.Heartbeats;
-        cache.Raise("still told", Noon);
-        Assert.Equal(count, cache.Heartbeats);
+        var count = cache.HeartbeatCount;
+        cache.RecordHeartbeat("still told", Noon);
+        Assert.Equal(count, cache.HeartbeatCount);
     }
 
     [Fact]
@@ -261,7 +261,7 @@ public sealed class HeartbeatPublisherTests
         members.Tell('a', TableFacts.HeartbeatPrefix + "a", "noon");
         TableGossip gossip = new();
         gossip.Observe(me.View);
-        Assert.Null(gossip.Find("a"));
+        Assert.Null(gossip.FindHeartbeat("a"));
         Assert.Equal(-1, gossip.Version);
     }
 

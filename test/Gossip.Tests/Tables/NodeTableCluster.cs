@@ -156,5 +156,5 @@ internal sealed class NodeTableCluster : ITableCluster
     }
 
     private static Task<T> AskAsync<T>(GossipNode node, Func<AgreementEngine, T> ask, CancellationToken cancellationToken) =>
-        node.Runtime.Table!.Agreement.AskAsync((engine, _) => ask(engine), cancellationToken);
+        node.Runtime.Table!.Agreement.InvokeAsync((engine, _) => ask(engine), cancellationToken);
 }

@@ -35,7 +35,7 @@ public sealed class SnapshotCacheTests
             }
 
             state = random.Next(10) == 0 ? Decoded(state) : state; // a whole state arrives, without a list of commits
-            var snapshot = cache.Of(Value(state, revision), View);
+            var snapshot = cache.GetSnapshot(Value(state, revision), View);
             Assert.Equal(state.Version, snapshot.Version);
             Assert.Equal(state.Rows.Select(row => (row.Key, row.Value)), snapshot.Rows.Select(row => (row.Key, new StoredRow(row.Value, row.Stamp, row.IsTerminal))));
             patched += unread > 1 ? 1 : 0;
@@ -50,8 +50,8 @@ public sealed class SnapshotCacheTests
     {
         var cache = new SnapshotCache();
         var one = TableState.Empty.Apply(Insert(TableState.Empty, "a"), out _).Apply(new InsertRow(new TableVersion(1, 1), "c", default, IsTerminal: false, 0), out _);
-        var before = cache.Of(Value(one, 1), View);
-        var after = cache.Of(Value(one.Apply(Insert(one, "b"), out _), 2), View);
+        var before = cache.GetSnapshot(Value(one, 1), View);
+        var after = cache.GetSnapshot(Value(one.Apply(Insert(one, "b"), out _), 2), View);
 
         Assert.Equal(["a", "b", "c"], after.Rows.Select(row => row.Key));
         Assert.Same(before.Rows[0], after.Rows[0]);
@@ -63,12 +63,12 @@ public sealed class SnapshotCacheTests
     {
         var cache = new SnapshotCache();
         var one = TableState.Empty.Apply(Insert(TableState.Empty, "a"), out _);
-        cache.Of(Value(one, 1), View);
+        cache.GetSnapshot(Value(one, 1), View);
 
         // The other register has the same versions with other rows.
         var other = TableState.Empty.Apply(Insert(TableState.Empty, "x"), out _);
         other = other.Apply(Insert(other, "y"), out _);
-        Assert.Equal(["x", "y"], cache.Of(Value(other, 3, new Lineage(Guid.NewGuid(), Register.Incarnation, 1)), View).Rows.Select(row => row.Key));
+        Assert.Equal(["x", "y"], cache.GetSnapshot(Value(other, 3, new Lineage(Guid.NewGuid(), Register.Incarnation, 1)), View).Rows.Select(row => row.Key));
     }
 
     private static RegisterValue Value(TableState state, int revision, Lineage? lineage = null) => new()

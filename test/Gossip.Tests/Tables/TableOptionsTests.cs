@@ -62,7 +62,7 @@ public sealed class TableOptionsTests
     {
         var options = With(set);
         Assert.Empty(GossipOptionsValidator.Check(options));
-        Assert.Equal(expected, options.Table!.FoundingOf(options.BindAddress?.StartsWith("127.", StringComparison.Ordinal) != false, options.Seeds.Count > 0));
+        Assert.Equal(expected, options.Table!.GetEffectiveFounding(options.BindAddress?.StartsWith("127.", StringComparison.Ordinal) != false, options.Seeds.Count > 0));
     }
 
     [Fact]

@@ -21,10 +21,10 @@ public sealed class WriteQueueTests
     public async Task Write_for_an_old_version_loses_at_once()
     {
         Assert.True(await EnterAsync(5, Token));
-        _line.Leave(5, current: 6);
+        _line.Leave(5, currentStamp: 6);
         Assert.False(await EnterAsync(5, Token));
 
-        _line.Learn(Table, 8);
+        _line.RecordVersion(Table, 8);
         Assert.False(await EnterAsync(7, Token));
         Assert.True(await EnterAsync(8, Token));
     }
@@ -38,9 +38,9 @@ public sealed class WriteQueueTests
         Assert.True(await EnterAsync(6, Token)); // of another version, which this node may not know yet
         Assert.False(second.IsCompleted);
 
-        Assert.True(_line.Leave(5, current: 6));
+        Assert.True(_line.Leave(5, currentStamp: 6));
         Assert.All(await Task.WhenAll(second, third).InTime(), Assert.False);
-        Assert.False(_line.Leave(6, current: 7));
+        Assert.False(_line.Leave(6, currentStamp: 7));
     }
 
     [Fact]
@@ -50,12 +50,12 @@ public sealed class WriteQueueTests
         var second = EnterAsync(5, Token).AsTask();
         var third = EnterAsync(5, Token).AsTask();
 
-        Assert.False(_line.Leave(5, current: -1)); // it failed, and nothing is known
+        Assert.False(_line.Leave(5, currentStamp: -1)); // it failed, and nothing is known
         Assert.True(await second.InTime());
         Assert.False(third.IsCompleted);
-        Assert.False(_line.Leave(5, current: 5)); // it lost for another reason than the version
+        Assert.False(_line.Leave(5, currentStamp: 5)); // it lost for another reason than the version
         Assert.True(await third.InTime());
-        Assert.False(_line.Leave(5, current: 5));
+        Assert.False(_line.Leave(5, currentStamp: 5));
         Assert.True(await EnterAsync(5, Token));
     }
 
@@ -69,16 +69,16 @@ public sealed class WriteQueueTests
         await patience.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
 
-        _line.Leave(5, current: -1);
+        _line.Leave(5, currentStamp: -1);
         Assert.True(await third.InTime());
     }
 
     [Fact]
     public async Task Successor_table_may_start_at_a_lower_version()
     {
-        _line.Learn(Table, 8);
+        _line.RecordVersion(Table, 8);
         Assert.False(await EnterAsync(7, Token));
-        _line.Learn(Successor, 6);
+        _line.RecordVersion(Successor, 6);
         Assert.True(await EnterAsync(7, Token));
     }
 
@@ -91,7 +91,7 @@ public sealed class WriteQueueTests
         var third = EnterAsync(5, Token).AsTask();
         clock.Advance(TimeSpan.FromSeconds(1));
         await Assert.ThrowsAsync<TimeoutException>(() => second);
-        _line.Leave(5, current: -1);
+        _line.Leave(5, currentStamp: -1);
         Assert.True(await third.InTime());
     }
 }

@@ -25,7 +25,7 @@ public sealed class FrameDecoderTests
 
         for (var offset = 0; offset < stream.Length;)
         {
-            var free = decoder.GetFree();
+            var free = decoder.GetMemory();
             var count = Math.Min(pieceSize, Math.Min(free.Length, stream.Length - offset));
             stream.AsSpan(offset, count).CopyTo(free.Span);
             decoder.Advance(count);
@@ -47,11 +47,11 @@ public sealed class FrameDecoderTests
 
         Feed(decoder, LengthPrefix(MaxFrameSize));
         Assert.False(decoder.TryRead(out _));
-        _ = decoder.GetFree();
+        _ = decoder.GetMemory();
         Assert.Equal(FrameDecoder.InitialSize, decoder.Capacity);
 
-        Feed(decoder, new byte[decoder.GetFree().Length]);
-        _ = decoder.GetFree();
+        Feed(decoder, new byte[decoder.GetMemory().Length]);
+        _ = decoder.GetMemory();
         Assert.Equal(2 * FrameDecoder.InitialSize, decoder.Capacity);
     }
 
@@ -62,13 +62,13 @@ public sealed class FrameDecoderTests
         ReadOnlySpan<byte> rest = Frame(new byte[MaxFrameSize]);
         while (!rest.IsEmpty)
         {
-            var count = Math.Min(decoder.GetFree().Length, rest.Length);
+            var count = Math.Min(decoder.GetMemory().Length, rest.Length);
             Feed(decoder, rest[..count]);
             rest = rest[count..];
         }
 
         Assert.True(decoder.TryRead(out _));
-        _ = decoder.GetFree();
+        _ = decoder.GetMemory();
         Assert.Equal(FrameDecoder.InitialSize, decoder.Capacity);
     }
 
@@ -102,7 +102,7 @@ public sealed class FrameDecoderTests
 
     private static void Feed(FrameDecoder decoder, ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(decoder.GetFree().Span);
+        bytes.CopyTo(decoder.GetMemory().Span);
         decoder.Advance(bytes.Length);
     }
 }

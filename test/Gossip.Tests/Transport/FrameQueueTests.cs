@@ -27,15 +27,15 @@ public sealed class FrameQueueTests
     {
         var queue = new FrameQueue(Capacity, bulkShare: Capacity / 2);
         Assert.Equal(EnqueueResult.Queued, queue.TryEnqueueBulk(Half));
-        Assert.False(queue.HasRoomForBulk()); // only a refusal asks for room
+        Assert.False(queue.TryTakeBulkNotification()); // only a refusal asks for room
         Assert.Equal(EnqueueResult.Full, queue.TryEnqueueBulk([1]));
         Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue([2]));
 
         _ = queue.Take();
         Assert.Equal(EnqueueResult.Full, queue.TryEnqueueBulk([1])); // what is being written counts
         queue.Release();
-        Assert.True(queue.HasRoomForBulk());
-        Assert.False(queue.HasRoomForBulk()); // it is reported once
+        Assert.True(queue.TryTakeBulkNotification());
+        Assert.False(queue.TryTakeBulkNotification()); // it is reported once
         Assert.Equal(EnqueueResult.Queued, queue.TryEnqueueBulk([1]));
         queue.Close();
         Assert.Equal(EnqueueResult.Closed, queue.TryEnqueueBulk([1]));
@@ -56,8 +56,8 @@ public sealed class FrameQueueTests
         List<(int Thread, byte[] Bytes)> written = [];
         _ = WriteAsync();
 
-        queue.TryEnqueue([1], held: true);
-        queue.TryEnqueue([2], held: true);
+        queue.TryEnqueue([1], deferFlush: true);
+        queue.TryEnqueue([2], deferFlush: true);
         Assert.Empty(written);
 
         queue.Flush();
@@ -90,17 +90,17 @@ public sealed class FrameQueueTests
     {
         var queue = new FrameQueue(Capacity);
         var wake = queue.WaitAsync();
-        queue.TryEnqueue([1], held: true);
+        queue.TryEnqueue([1], deferFlush: true);
         queue.Flush();
         await wake;
         queue.Take();
 
-        queue.TryEnqueue([2], held: true);
+        queue.TryEnqueue([2], deferFlush: true);
         queue.Flush();
         queue.Release();
 
-        Assert.True(queue.HasMoreForBorrowedThread());
-        Assert.False(queue.HasMoreForBorrowedThread()); // by now it runs on another
+        Assert.True(queue.ShouldWriterYield());
+        Assert.False(queue.ShouldWriterYield()); // by now it runs on another
         Assert.True(queue.WaitAsync().AsTask().IsCompletedSuccessfully);
         Assert.Equal([1, 0, 0, 0, 2], queue.Take().ToArray());
     }

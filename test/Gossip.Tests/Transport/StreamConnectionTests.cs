@@ -198,7 +198,7 @@ public class StreamConnectionTests
     [Fact]
     public async Task Extra_idle_connection_closes_and_the_used_one_stays()
     {
-        await using var one = Start(options => options with { ExtraIdleTimeout = Short });
+        await using var one = Start(options => options with { RedundantIdleTimeout = Short });
         await using var other = Start();
         one.Transport.TrySendFrame(other.Endpoint, [1]);
         other.Transport.TrySendFrame(one.Endpoint, [2]);

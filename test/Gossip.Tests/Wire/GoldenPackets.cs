@@ -107,14 +107,14 @@ internal static class GoldenPackets
             FirstCall = 8,
             Created = (ulong)DateTime.UnixEpoch.Ticks,
             Skipped = 1,
-            IsKnown = true,
-            Asks = true,
+            IsEstablished = true,
+            IsAckRequested = true,
             AckedLane = 9,
             Acked = 10,
-            Seen = 11,
+            HighestStamp = 11,
             Finished = 12,
-            Room = 2048,
-            IsLost = true,
+            Window = 2048,
+            IsRefusal = true,
         }.Write(ref writer);
         var start = PacketHeader.Size + writer.Position;
         var messages = lane.Next()!.Pack([]).Span;
@@ -135,13 +135,13 @@ internal static class GoldenPackets
         {
             var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Stream, 0, Cluster, A);
             var address = new DeliveryAddress(B, 9);
-            var key = new StreamKey(9, IsOwn: true);
+            var key = new StreamKey(9, IsLocallyOpened: true);
             var ending = new StreamEnd(StreamAbortReason.Aborted, "no");
             yield return ("StreamOpen", StreamPacket.WriteOpen(header, address, UserType, 256 * 1024, compression: 1, new Dictionary<string, string> { ["k"] = "v" }));
             yield return Cut("StreamAnswer", packet => StreamPacket.WriteAnswer(packet, header, address, StreamVerdict.Accepted, 256 * 1024));
             yield return Cut("StreamRefusal", packet => StreamPacket.WriteAnswer(packet, header, address, StreamVerdict.Refused, reason: "overloaded"));
             yield return Cut("StreamData", packet => StreamPacket.WriteData(packet, header, key, 300, new ReadOnlySequence<byte>([1, 2, 3])));
-            yield return Cut("StreamCredit", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamCredit, key with { IsOwn = false }, 512 * 1024));
+            yield return Cut("StreamCredit", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamCredit, key with { IsLocallyOpened = false }, 512 * 1024));
             yield return Cut("StreamEnd", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamEnd, key, 303));
             yield return Cut("StreamStop", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamStop, key, ending: ending));
             yield return Cut("StreamReset", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamReset, key, ending: ending));

@@ -80,14 +80,14 @@ public class WireWriterTests
     public void Held_space_is_free_again_after_its_release()
     {
         var writer = new WireWriter(new byte[4]);
-        writer.Hold(2);
+        writer.ReserveTail(2);
         Assert.Equal(2, writer.Remaining);
         writer.Raw([1, 2]);
         writer.Raw([3]);
         Assert.True(writer.Overflowed);
 
         writer.Rollback(2);
-        writer.Hold(-2);
+        writer.ReserveTail(-2);
         writer.Raw([3, 4]);
         Assert.False(writer.Overflowed);
         Assert.Equal("01020304", Convert.ToHexString(writer.Written));

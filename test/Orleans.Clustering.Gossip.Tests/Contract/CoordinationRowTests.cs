@@ -22,7 +22,7 @@ public sealed class CoordinationRowTests
         var entry = SiloLastSeen.EntryOf(row);
         Assert.Equal(SiloStatus.Dead, entry.Status);
         Assert.Equal("0.0.0.0:0@0", entry.SiloAddress.ToParsableString());
-        Assert.True(SiloLastSeen.OfDeadSilo(row) > DateTimeOffset.UtcNow.AddYears(1000));
+        Assert.True(SiloLastSeen.GetIfDead(row) > DateTimeOffset.UtcNow.AddYears(1000));
 
         var read = CoordinationRow.Read(row.Value.Span)!;
         Assert.Equal((origin.Lineage, origin.Configuration), (read.Lineage, read.Configuration));

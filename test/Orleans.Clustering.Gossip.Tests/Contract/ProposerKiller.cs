@@ -97,7 +97,7 @@ internal sealed class ProposerKiller : IAsyncDisposable
             for (var i = 0; i < Voters; i++)
             {
                 var node = _voters[i]!.Node;
-                if (await node.Runtime.Table!.Agreement.AskAsync(static (engine, _) => engine.IsLeading, CancellationToken.None))
+                if (await node.Runtime.Table!.Agreement.InvokeAsync(static (engine, _) => engine.IsLeading, CancellationToken.None))
                 {
                     Kills++;
                     await node.Runtime.DisposeAsync();

@@ -143,8 +143,8 @@ public sealed class LivenessTests
         });
         var silo = cluster.Test.Silos[0];
 
-        Assert.True(await DeathProof.ExistsAsync([silo.SiloAddress.Endpoint], Token));
-        Assert.False(await DeathProof.ExistsAsync(DeathProof.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), Token));
+        Assert.True(await DeathProof.AllRefuseConnectionsAsync([silo.SiloAddress.Endpoint], Token));
+        Assert.False(await DeathProof.AllRefuseConnectionsAsync(DeathProof.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), Token));
     }
 
     /// <summary>Orleans ends the process by default.</summary>

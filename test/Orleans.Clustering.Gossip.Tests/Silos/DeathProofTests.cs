@@ -19,7 +19,7 @@ public sealed class DeathProofTests
     {
         using var first = new Listener(silo);
         using var second = new Listener(gossip);
-        Assert.Equal(hasEnded, await DeathProof.ExistsAsync([first.Endpoint, second.Endpoint], Token));
+        Assert.Equal(hasEnded, await DeathProof.AllRefuseConnectionsAsync([first.Endpoint, second.Endpoint], Token));
     }
 
     public enum Port

@@ -59,7 +59,7 @@ public sealed class MajorityWatchTests
     [InlineData(5, 1, false, -2)] // no time is short enough
     public void Longest_time_ends_a_silo_before_others_activate_its_grains(int probeTimeout, int missedProbes, bool reportDeaths, int seconds) => Assert.Equal(
         TimeSpan.FromSeconds(seconds),
-        MajorityWatch.Longest(
+        MajorityWatch.GetMaxStopWithoutMajorityAfter(
             new GossipClusteringOptions { ReportDeaths = reportDeaths },
             new ClusterMembershipOptions { ProbeTimeout = TimeSpan.FromSeconds(probeTimeout), NumMissedProbesLimit = missedProbes }));
 

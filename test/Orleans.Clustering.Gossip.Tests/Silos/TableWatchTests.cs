@@ -14,7 +14,7 @@ public sealed class TableWatchTests
         await using var silo = ProviderHandle.Silo("watch", static options => options.BindAddress = "127.0.0.1:0");
         var orleans = new Membership(reads, latest: 7);
 
-        await silo.Part<TableWatch>().ReadAsync(orleans, new MembershipVersion(7)).WaitAsync(TestContext.Current.CancellationToken);
+        await silo.Part<TableWatch>().RefreshAsync(orleans, new MembershipVersion(7)).WaitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(new MembershipVersion(7), orleans.CurrentSnapshot.Version);
         Assert.Equal(reads, orleans.Reads);
@@ -26,7 +26,7 @@ public sealed class TableWatchTests
         await using var silo = ProviderHandle.Silo("watch", static options => options.BindAddress = "127.0.0.1:0");
         var orleans = new Membership(reads: 1, latest: 7);
 
-        await silo.Part<TableWatch>().ReadAsync(orleans, new MembershipVersion(8)).WaitAsync(TestContext.Current.CancellationToken);
+        await silo.Part<TableWatch>().RefreshAsync(orleans, new MembershipVersion(8)).WaitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(2, orleans.Reads);
     }

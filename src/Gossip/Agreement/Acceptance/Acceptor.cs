@@ -29,15 +29,15 @@ internal sealed class Acceptor(AcceptorId self)
     /// The acceptor's last value in a register that lost its majority. The acceptor has left that register, either to vote for a successor (a replacement
     /// register), or because its node switched to one.
     /// </summary>
-    public RegisterValue? Before { get; private set; }
+    public RegisterValue? PreviousValue { get; private set; }
 
-    /// <summary>The ballot in which <see cref="Before"/> was accepted.</summary>
-    public Ballot BeforeBallot { get; private set; }
+    /// <summary>The ballot in which <see cref="PreviousValue"/> was accepted.</summary>
+    public Ballot PreviousBallot { get; private set; }
 
     /// <summary>
     /// The register that the acceptor's node last used without voting in it. Null if there is none, or if the acceptor has entered an epoch since.
     /// </summary>
-    public LeaveRecord? Followed { get; private set; }
+    public LeaveRecord? FollowedRegister { get; private set; }
 
     /// <summary>
     /// The value that a proposer sent in advance, before this acceptor becomes a voter. It is kept only in memory, because it can be sent again.
@@ -48,7 +48,7 @@ internal sealed class Acceptor(AcceptorId self)
     public Ballot StagedBallot { get; private set; }
 
     /// <summary>The register and epoch that the acceptor is in, whether or not it votes there.</summary>
-    public RegisterId Register => Value?.Id(_bootstrapList) ?? default;
+    public RegisterId Register => Value?.GetRegisterId(_bootstrapList) ?? default;
 
     /// <summary>
     /// The identity of the acceptor in its epoch. During the bootstrap, the acceptor is identified by its slot in the list of bootstrap nodes, not by its
@@ -109,8 +109,8 @@ internal sealed class Acceptor(AcceptorId self)
     /// <returns>The record to make durable, or null when there is no register to leave.</returns>
     public AcceptorRecord? Leave(Lineage lineage, Configuration configuration)
     {
-        var isThere = Value?.Lineage.Incarnation == lineage.Incarnation || Followed?.Lineage.Incarnation == lineage.Incarnation;
-        return isThere || (Value is null && Followed is null) ? null : Record(new LeaveRecord(lineage, configuration));
+        var isSameRegister = Value?.Lineage.Incarnation == lineage.Incarnation || FollowedRegister?.Lineage.Incarnation == lineage.Incarnation;
+        return isSameRegister || (Value is null && FollowedRegister is null) ? null : Record(new LeaveRecord(lineage, configuration));
     }
 
     /// <summary>
@@ -120,9 +120,9 @@ internal sealed class Acceptor(AcceptorId self)
     /// <returns>The record to make durable, or null when nothing changed.</returns>
     public AcceptorRecord? Join(Lineage lineage, Configuration configuration)
     {
-        var holdsSome = Value is { Configuration.Epoch: > 0 } || Before is not null;
-        var isNoted = Followed?.Lineage.Incarnation == lineage.Incarnation && Followed.Configuration.Epoch >= configuration.Epoch;
-        return holdsSome || isNoted ? null : Record(new LeaveRecord(lineage, configuration));
+        var hasValue = Value is { Configuration.Epoch: > 0 } || PreviousValue is not null;
+        var isRecorded = FollowedRegister?.Lineage.Incarnation == lineage.Incarnation && FollowedRegister.Configuration.Epoch >= configuration.Epoch;
+        return hasValue || isRecorded ? null : Record(new LeaveRecord(lineage, configuration));
     }
 
     /// <summary>Handles a request.</summary>
@@ -135,7 +135,7 @@ internal sealed class Acceptor(AcceptorId self)
     }
 
     /// <summary>Creates one record with the whole durable state.</summary>
-    public CheckpointRecord Checkpoint() => new(_bootstrapList, _bootstrapVoterId, AcceptedBallot, PromisedBallot, Value, Before, BeforeBallot, Followed);
+    public CheckpointRecord CreateCheckpoint() => new(_bootstrapList, _bootstrapVoterId, AcceptedBallot, PromisedBallot, Value, PreviousValue, PreviousBallot, FollowedRegister);
 
     /// <summary>Applies a record to the in-memory state. Called when the record is created, and again when it is replayed after a restart.</summary>
     public void Apply(AcceptorRecord record)
@@ -146,36 +146,36 @@ internal sealed class Acceptor(AcceptorId self)
                 PromisedBallot = promise.Ballot;
                 break;
             case AcceptRecord accept:
-                Hold(accept.Value ?? accept.Delta.From(Value) ?? throw new InvalidDataException("A record in the acceptor's log does not apply to the value before it."), accept.Ballot);
-                PromisedBallot = accept.Next > accept.Ballot ? accept.Next : accept.Ballot;
+                SetValue(accept.Value ?? accept.Delta.ApplyTo(Value) ?? throw new InvalidDataException("A record in the acceptor's log does not apply to the value before it."), accept.Ballot);
+                PromisedBallot = accept.NextBallot > accept.Ballot ? accept.NextBallot : accept.Ballot;
                 _history.Add(accept.Delta);
                 break;
             case InstallRecord install:
-                Hold(install.Value, install.Accepted);
+                SetValue(install.Value, install.Accepted);
                 PromisedBallot = install.Accepted;
-                (Staged, Before, BeforeBallot, Followed) = (null, null, Ballot.None, null);
+                (Staged, PreviousValue, PreviousBallot, FollowedRegister) = (null, null, Ballot.None, null);
                 break;
             case LeaveRecord leave:
-                Followed = leave;
+                FollowedRegister = leave;
                 if (Value?.Configuration.Epoch > 0) // a vote in epoch 0 is kept: the node that completes the successor may still request it
                 {
-                    (Before, BeforeBallot) = (Value, AcceptedBallot);
+                    (PreviousValue, PreviousBallot) = (Value, AcceptedBallot);
                     (Value, AcceptedBallot, PromisedBallot) = (null, Ballot.None, Ballot.None);
                 }
 
                 break;
             case BindRecord bind:
                 (_bootstrapList, _bootstrapVoterId) = (bind.BootstrapList, bind.VoterId);
-                (Before, BeforeBallot) = Value?.Configuration.Epoch > 0 ? (Value, AcceptedBallot) : (Before, BeforeBallot);
+                (PreviousValue, PreviousBallot) = Value?.Configuration.Epoch > 0 ? (Value, AcceptedBallot) : (PreviousValue, PreviousBallot);
 
                 // Keep the promise made for the previous list. Without a promise, the store could switch lists again and return to the previous one.
                 PromisedBallot = Value?.Configuration.Epoch == 0 ? PromisedBallot : Ballot.None;
-                Hold(bind.Value, Ballot.None);
+                SetValue(bind.Value, Ballot.None);
                 break;
             case CheckpointRecord checkpoint:
                 (_bootstrapList, _bootstrapVoterId) = (checkpoint.BootstrapList, checkpoint.VoterId);
                 (Value, AcceptedBallot, PromisedBallot) = (checkpoint.Value, checkpoint.Accepted, checkpoint.Promised);
-                (Before, BeforeBallot, Followed) = (checkpoint.Before, checkpoint.BeforeAccepted, checkpoint.Followed);
+                (PreviousValue, PreviousBallot, FollowedRegister) = (checkpoint.PreviousValue, checkpoint.PreviousBallot, checkpoint.FollowedRegister);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(record), record, "Unknown type of acceptor record.");
@@ -188,7 +188,7 @@ internal sealed class Acceptor(AcceptorId self)
         {
             case Install install when install.To == Self:
                 return OnInstall(install, out reply);
-            case Stage stage when stage.To == Self && (stage.Value.Lineage.IsNone || Follows(stage.Value)):
+            case Stage stage when stage.To == Self && (stage.Value.Lineage.IsNone || IsSameOrLater(stage.Value)):
                 (Staged, StagedBallot) = (stage.Value, stage.Chosen);
                 reply = new Staged(stage.Value.Position);
                 return null;
@@ -196,7 +196,7 @@ internal sealed class Acceptor(AcceptorId self)
 
         if (Value is null || request.Register != Register || request.To != VoterIdFor(request) || !IsVoter)
         {
-            reply = Elsewhere(request);
+            reply = CreateMovedOrAbsent(request);
             return null;
         }
 
@@ -210,7 +210,7 @@ internal sealed class Acceptor(AcceptorId self)
                 reply = new Report(AcceptedBallot, Value.Position, query.WantsDelta ? _history.Since(query.Known, Value) : null);
                 return null;
             default:
-                reply = Elsewhere(request); // stage and install requests must name a store, not a slot in the bootstrap list
+                reply = CreateMovedOrAbsent(request); // stage and install requests must name a store, not a slot in the bootstrap list
                 return null;
         }
     }
@@ -243,24 +243,24 @@ internal sealed class Acceptor(AcceptorId self)
             return null;
         }
 
-        if (accept.Delta.From(held) is not { } value || !value.Configuration.Equals(held.Configuration))
+        if (accept.Delta.ApplyTo(held) is not { } value || !value.Configuration.Equals(held.Configuration))
         {
             // Ask for the batches since the held value. If this request already had those batches and they did not produce the new value, ask for the whole
             // value.
-            reply = new NeedsBase(accept.Ballot, accept.Delta.Base == held.Position ? Position.Nowhere : held.Position);
+            reply = new NeedsBase(accept.Ballot, accept.Delta.Base == held.Position ? Position.None : held.Position);
             return null;
         }
 
         reply = new Accepted(accept.Ballot);
-        return Record(new AcceptRecord(accept.Ballot, accept.Next, accept.Delta) { Value = value });
+        return Record(new AcceptRecord(accept.Ballot, accept.NextBallot, accept.Delta) { Value = value });
     }
 
     private InstallRecord? OnInstall(Install install, out AcceptorReply reply)
     {
         var target = install.Value.Configuration;
-        if (target.Epoch == 0 || install.Value.Lineage.IsNone || install.Register != install.Value.Id(default) || !Follows(install.Value))
+        if (target.Epoch == 0 || install.Value.Lineage.IsNone || install.Register != install.Value.GetRegisterId(default) || !IsSameOrLater(install.Value))
         {
-            reply = Elsewhere(install);
+            reply = CreateMovedOrAbsent(install);
             return null;
         }
 
@@ -271,14 +271,14 @@ internal sealed class Acceptor(AcceptorId self)
     }
 
     /// <summary>Whether a value belongs to the same or a later epoch of this acceptor's register, or to a successor of that register.</summary>
-    private bool Follows(RegisterValue value)
+    private bool IsSameOrLater(RegisterValue value)
     {
         if (Value is not { Configuration.Epoch: > 0 })
         {
             // A bootstrap node abandons its own attempt if other nodes have created the register without it. An acceptor never returns to a register that it
             // has left, because it has forgotten the promises that it made there.
-            return value.Lineage.Incarnation != Before?.Lineage.Incarnation
-                && (Followed is not { Lineage: var followed } || value.Lineage.Incarnation == followed.Incarnation || value.Lineage.Succeeds(followed));
+            return value.Lineage.Incarnation != PreviousValue?.Lineage.Incarnation
+                && (FollowedRegister is not { Lineage: var followed } || value.Lineage.Incarnation == followed.Incarnation || value.Lineage.Succeeds(followed));
         }
 
         return value.Lineage.Incarnation == Value.Lineage.Incarnation
@@ -286,12 +286,12 @@ internal sealed class Acceptor(AcceptorId self)
             : value.Lineage.Succeeds(Value.Lineage);
     }
 
-    private AcceptorReply Elsewhere(AcceptorRequest request)
+    private AcceptorReply CreateMovedOrAbsent(AcceptorRequest request)
     {
-        var isOver = Value is not null
+        var isEpochOver = Value is not null
             && Register.Epoch > 0
-            && (request.Register.Register == _bootstrapList || (request.Register.Register == Register.Register && request.Register.Epoch < Register.Epoch));
-        return isOver
+            && (request.Register.Id == _bootstrapList || (request.Register.Id == Register.Id && request.Register.Epoch < Register.Epoch));
+        return isEpochOver
             ? new Moved(Register, Value!.Configuration)
             : new Absent(request.To, Register, Value?.Configuration);
     }
@@ -303,7 +303,7 @@ internal sealed class Acceptor(AcceptorId self)
         return record;
     }
 
-    private void Hold(RegisterValue value, Ballot accepted)
+    private void SetValue(RegisterValue value, Ballot accepted)
     {
         Value = value;
         AcceptedBallot = accepted;

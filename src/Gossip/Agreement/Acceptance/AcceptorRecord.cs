@@ -10,7 +10,7 @@ internal abstract record AcceptorRecord;
 internal sealed record PromiseRecord(Ballot Ballot) : AcceptorRecord;
 
 /// <summary>The acceptor accepted a value, and promised the next ballot of its proposer.</summary>
-internal sealed record AcceptRecord(Ballot Ballot, Ballot Next, ValueDelta Delta) : AcceptorRecord
+internal sealed record AcceptRecord(Ballot Ballot, Ballot NextBallot, ValueDelta Delta) : AcceptorRecord
 {
     /// <summary>The accepted value, if it was already computed from the delta.</summary>
     public RegisterValue? Value { get; init; }
@@ -32,4 +32,4 @@ internal sealed record LeaveRecord(Lineage Lineage, Configuration Configuration)
 /// The complete durable state of the acceptor, which supersedes all earlier records. See <see cref="Acceptor"/> for the meaning of the fields.
 /// </summary>
 internal sealed record CheckpointRecord(
-    Guid BootstrapList, AcceptorId VoterId, Ballot Accepted, Ballot Promised, RegisterValue? Value, RegisterValue? Before = null, Ballot BeforeAccepted = default, LeaveRecord? Followed = null) : AcceptorRecord;
+    Guid BootstrapList, AcceptorId VoterId, Ballot Accepted, Ballot Promised, RegisterValue? Value, RegisterValue? PreviousValue = null, Ballot PreviousBallot = default, LeaveRecord? FollowedRegister = null) : AcceptorRecord;

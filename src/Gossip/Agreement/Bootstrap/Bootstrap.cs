@@ -21,12 +21,12 @@ internal sealed class Bootstrap
     private readonly Dictionary<NodeId, long> _silentSince = [];
     private readonly BootstrapAssignment? _assignment;
     private readonly Lineage _parent;
-    private readonly Guid _first;
-    private readonly int _entry;
+    private readonly Guid _firstListId;
+    private readonly int _ownSlot;
     private bool _isListAgreed;
     private long _quorateSince = long.MaxValue;
     private long _readySince = long.MaxValue;
-    private long _reportedSince = long.MaxValue;
+    private long _observerReportedSince = long.MaxValue;
     private long _startedAt = long.MinValue;
 
     /// <param name="setup">The setup of the node.</param>
@@ -36,23 +36,23 @@ internal sealed class Bootstrap
     {
         (_setup, _timing, _parent) = (setup, timing, parent);
         List = ListOf(setup, parent.Incarnation);
-        _first = ListOf(setup, Guid.Empty)?.Id ?? Guid.Empty;
+        _firstListId = ListOf(setup, Guid.Empty)?.Id ?? Guid.Empty;
         _isListAgreed = !setup.Bootstrap.IsInferred;
-        _entry = setup.Bootstrap.Kind switch
+        _ownSlot = setup.Bootstrap.Kind switch
         {
             _ when !setup.OffersVote => -1,
             BootstrapKind.Listed => List!.IndexOf(setup.Address),
             BootstrapKind.Alone or BootstrapKind.Developer or BootstrapKind.Expected => 0,
             _ => -1,
         };
-        _assignment = _entry < 0 ? null : new BootstrapAssignment(setup, List!, _entry, InferredId, isSuccession: !parent.IsNone);
-        WaitsFor = !parent.IsNone
-            ? $"the bootstrap nodes must create a successor{(Preferred is { } bootstrapNodes ? $" ({string.Join(", ", bootstrapNodes.Entries)})" : "")}; if they are lost for good, recover the {setup.Name} on a node that votes"
-            : _entry < 0 && _setup.Bootstrap.Kind != BootstrapKind.Listed
+        _assignment = _ownSlot < 0 ? null : new BootstrapAssignment(setup, List!, _ownSlot, InferredId, isSuccession: !parent.IsNone);
+        WaitReason = !parent.IsNone
+            ? $"the bootstrap nodes must create a successor{(PreferredVoters is { } bootstrapNodes ? $" ({string.Join(", ", bootstrapNodes.Entries)})" : "")}; if they are lost for good, recover the {setup.Name} on a node that votes"
+            : _ownSlot < 0 && _setup.Bootstrap.Kind != BootstrapKind.Listed
             ? "no table was found, and this node does not create one: set Seeds to nodes of an existing cluster"
             : _setup.Bootstrap.Kind != BootstrapKind.Listed
             ? "this node is looking for the bootstrap nodes"
-            : $"the bootstrap nodes {string.Join(", ", Preferred!.Entries)} have not created the table yet, or cannot be reached";
+            : $"the bootstrap nodes {string.Join(", ", PreferredVoters!.Entries)} have not created the table yet, or cannot be reached";
     }
 
     /// <summary>The list of bootstrap nodes, with one slot for each. Null if this node only waits for an existing register.</summary>
@@ -62,32 +62,32 @@ internal sealed class Bootstrap
     /// The slot of this node in the list, or -1 if it has none. For an inferred list (see <see cref="InferredId"/>), it is also -1 until all nodes in the
     /// list report the same list.
     /// </summary>
-    public int OwnIndex => _isListAgreed ? _entry : -1;
+    public int OwnIndex => _isListAgreed ? _ownSlot : -1;
 
     /// <summary>The identity of the list if this node inferred it by adding itself to its seeds. Empty if the list was configured.</summary>
-    public Guid InferredId => _setup.Bootstrap.IsInferred && _setup.OffersVote ? _first : Guid.Empty;
+    public Guid InferredId => _setup.Bootstrap.IsInferred && _setup.OffersVote ? _firstListId : Guid.Empty;
 
     /// <summary>
     /// The bootstrap nodes, which are preferred as voters. For an inferred list, this node is left out until all nodes in the list report the same list.
     /// </summary>
-    public BootstrapList? Preferred => _isListAgreed ? List : new BootstrapList(_setup.Cluster, Others);
+    public BootstrapList? PreferredVoters => _isListAgreed ? List : new BootstrapList(_setup.Cluster, OtherEntries);
 
     /// <summary>Describes what the bootstrap is waiting for.</summary>
-    public string WaitsFor { get; private set; }
+    public string WaitReason { get; private set; }
 
     /// <summary>
     /// The identity under which this node votes, normally its slot in the list. If only the number of nodes is configured, the node uses its own acceptor
     /// identity, and answers for any slot.
     /// </summary>
-    public AcceptorId OwnVoterId => _setup.Bootstrap.Kind == BootstrapKind.Expected ? _setup.Acceptor : List!.VoterAt(_entry);
+    public AcceptorId OwnVoterId => _setup.Bootstrap.Kind == BootstrapKind.Expected ? _setup.Acceptor : List!.VoterAt(_ownSlot);
 
     /// <summary>
     /// The number of bootstrap nodes that must be present and agree. An inferred list needs all its nodes. Each node votes for only one list, so if two such
     /// lists share a node, at most one of them creates a register.
     /// </summary>
-    public int Needed => _setup.Bootstrap.IsInferred ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
+    public int RequiredCount => _setup.Bootstrap.IsInferred ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
 
-    private IEnumerable<string> Others => List!.Entries.Where((_, index) => index != _entry);
+    private IEnumerable<string> OtherEntries => List!.Entries.Where((_, index) => index != _ownSlot);
 
     /// <summary>Gets the configured list of bootstrap nodes.</summary>
     /// <param name="setup">The setup of the node.</param>
@@ -96,7 +96,7 @@ internal sealed class Bootstrap
     {
         BootstrapKind.Listed => BootstrapList.Of(setup.Cluster, setup.Bootstrap.Nodes, parent),
         BootstrapKind.Alone or BootstrapKind.Developer => new BootstrapList(setup.Cluster, [$"{setup.Acceptor.Node}"], parent),
-        BootstrapKind.Expected => BootstrapList.OfNumber(setup.Cluster, setup.Bootstrap.Expected, setup.Bootstrap.Of, parent),
+        BootstrapKind.Expected => BootstrapList.ForNodeCount(setup.Cluster, setup.Bootstrap.Expected, setup.Bootstrap.MaxNodes, parent),
         _ => null,
     };
 
@@ -122,7 +122,7 @@ internal sealed class Bootstrap
         _isListAgreed |= _assignment.IsComplete;
         if (FindObstacle(now, peers) is { } obstacle)
         {
-            WaitsFor = obstacle;
+            WaitReason = obstacle;
             _readySince = long.MaxValue;
             return BootstrapStep.Wait;
         }
@@ -134,7 +134,7 @@ internal sealed class Bootstrap
         }
 
         _readySince = Math.Min(_readySince, now);
-        WaitsFor = "the bootstrap nodes are about to agree; a majority of them must answer";
+        WaitReason = "the bootstrap nodes are about to agree; a majority of them must answer";
         if (now - _readySince < _assignment.Rank * _timing.Stagger.Ticks)
         {
             return BootstrapStep.Wait;
@@ -146,7 +146,7 @@ internal sealed class Bootstrap
 
     /// <summary>Records why the store of this node cannot take its slot in the list.</summary>
     public void Refuse(string reason) =>
-        WaitsFor = $"this node's store cannot take part, because {reason}: remove its data directory (unless you need the table in it), or continue without this node";
+        WaitReason = $"this node's store cannot take part, because {reason}: remove its data directory (unless you need the table in it), or continue without this node";
 
     /// <summary>Gets the reason why this node must not vote for a new register yet, or null if it may.</summary>
     private string? FindObstacle(long now, IReadOnlyCollection<AgreementPeer> peers)
@@ -158,56 +158,56 @@ internal sealed class Bootstrap
         }
 
         var observed = peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { } notice } && PreventsNewRegister(notice.Lineage));
-        _reportedSince = observed is null ? long.MaxValue : Math.Min(_reportedSince, now);
-        if (observed is not null && now - _reportedSince < _timing.ObserverDelay.Ticks)
+        _observerReportedSince = observed is null ? long.MaxValue : Math.Min(_observerReportedSince, now);
+        if (observed is not null && now - _observerReportedSince < _timing.ObserverDelay.Ticks)
         {
             return $"the observer {observed.Address} remembers a table; this node waits a little longer in case that table still exists";
         }
 
-        return WaitForNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers)) ?? WaitForSeeds(now, peers) ?? FindRival(peers) ?? FindMissingNodes(now, peers) ?? WaitForVolatileMembers(now);
+        return CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers)) ?? CheckSeeds(now, peers) ?? FindRival(peers) ?? FindMissingNodes(now, peers) ?? CheckVolatileStartDelay(now);
     }
 
     /// <summary>Gets the reason why the inferred list cannot create a register yet.</summary>
     private string FindDisagreement(IReadOnlyCollection<AgreementPeer> peers)
     {
-        var others = new BootstrapList(_setup.Cluster, Others);
-        var here = peers.Where(peer => peer.IsPresent && others.IndexOf(peer.Address) >= 0).ToList();
-        if (here.Exists(peer => peer.Notice is { } notice && (notice.InferredBootstrapList == others.Id || (notice.BootstrapList == others.Id && notice.BootstrapIndex >= 0))))
+        var others = new BootstrapList(_setup.Cluster, OtherEntries);
+        var presentPeers = peers.Where(peer => peer.IsPresent && others.IndexOf(peer.Address) >= 0).ToList();
+        if (presentPeers.Exists(peer => peer.Notice is { } notice && (notice.InferredBootstrapList == others.Id || (notice.BootstrapList == others.Id && notice.BootstrapIndex >= 0))))
         {
             return $"the bootstrap nodes {string.Join(", ", others.Entries)} have not created the table yet, or cannot be reached";
         }
 
         const string remedy = $"list the same nodes in {nameof(GossipOptions.Seeds)} on every node, or set {nameof(GossipOptions.Table)}.{nameof(TableOptions.InitialNodes)} to the number of nodes that the cluster starts with";
-        return here.Find(peer => peer.Notice is { } notice && notice.InferredBootstrapList != _first && notice.BootstrapList != _first) is { } other
+        return presentPeers.Find(peer => peer.Notice is { } notice && notice.InferredBootstrapList != _firstListId && notice.BootstrapList != _firstListId) is { } other
             ? $"{other.Address} has different {nameof(GossipOptions.Seeds)} than this node, or never creates a table, so it is unclear which nodes create the first table: {remedy}"
-            : $"the first table needs all nodes listed in {nameof(GossipOptions.Seeds)}, and {_assignment!.Missing} cannot be reached yet: start them, or {remedy}";
+            : $"the first table needs all nodes listed in {nameof(GossipOptions.Seeds)}, and {_assignment!.MissingDescription} cannot be reached yet: start them, or {remedy}";
     }
 
     /// <summary>
     /// Gets the reason to wait for members that remember a register, or null. Bootstrap nodes without data directories may all have restarted, and forgotten
     /// that they created one.
     /// </summary>
-    private string? WaitForVolatileMembers(long now) =>
-        _setup.IsDurable || !_parent.IsNone || _setup.Bootstrap.Kind is not (BootstrapKind.Listed or BootstrapKind.Expected) || now - _startedAt >= _timing.Listening.Ticks
+    private string? CheckVolatileStartDelay(long now) =>
+        _setup.IsDurable || !_parent.IsNone || _setup.Bootstrap.Kind is not (BootstrapKind.Listed or BootstrapKind.Expected) || now - _startedAt >= _timing.VolatileStartDelay.Ticks
             ? null
-            : string.Create(CultureInfo.InvariantCulture, $"this node has no data directory, so it first waits {_timing.Listening.TotalSeconds:0.#} s in case other members know a table from before its restart");
+            : string.Create(CultureInfo.InvariantCulture, $"this node has no data directory, so it first waits {_timing.VolatileStartDelay.TotalSeconds:0.#} s in case other members know a table from before its restart");
 
     /// <summary>
     /// Gets the reason to wait for the seeds before this node creates the register alone, or null. A node without a data directory cannot tell its first start
     /// from a restart, but its seeds may know an existing register.
     /// </summary>
-    private string? WaitForSeeds(long now, IReadOnlyCollection<AgreementPeer> peers)
+    private string? CheckSeeds(long now, IReadOnlyCollection<AgreementPeer> peers)
     {
-        if (_setup.IsDurable || now - _startedAt >= _timing.Completeness.Ticks)
+        if (_setup.IsDurable || now - _startedAt >= _timing.MissingNodesTimeout.Ticks)
         {
             return null;
         }
 
-        var here = peers.Where(peer => peer.IsPresent).Select(peer => peer.Address.ToString()).Append(_setup.Address.ToString()).ToHashSet(StringComparer.Ordinal);
-        var missing = _setup.Bootstrap.Seeds.Where(seed => !here.Contains(seed)).ToList();
+        var presentAddresses = peers.Where(peer => peer.IsPresent).Select(peer => peer.Address.ToString()).Append(_setup.Address.ToString()).ToHashSet(StringComparer.Ordinal);
+        var missing = _setup.Bootstrap.Seeds.Where(seed => !presentAddresses.Contains(seed)).ToList();
         return missing.Count == 0 ? null : string.Create(
             CultureInfo.InvariantCulture,
-            $"the seeds {string.Join(", ", missing)} cannot be reached, and may know a table; this node creates one alone if they do not answer within {_timing.Completeness.TotalSeconds:0.#} s");
+            $"the seeds {string.Join(", ", missing)} cannot be reached, and may know a table; this node creates one alone if they do not answer within {_timing.MissingNodesTimeout.TotalSeconds:0.#} s");
     }
 
     /// <summary>
@@ -226,11 +226,11 @@ internal sealed class Bootstrap
         }
 
         var rival = peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { OffersVote: true, BootstrapIndex: >= 0 } notice }
-            && notice.BootstrapList != List!.Id && (_parent.IsNone || (notice.BootstrapList != _first && (notice.Lineage.IsNone || notice.Lineage.Incarnation == _parent.Incarnation))));
+            && notice.BootstrapList != List!.Id && (_parent.IsNone || (notice.BootstrapList != _firstListId && (notice.Lineage.IsNone || notice.Lineage.Incarnation == _parent.Incarnation))));
         return rival?.Notice is not { } reported ? null
             : reported.Expect > 0 && _setup.Bootstrap.Kind == BootstrapKind.Expected ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{rival.Address} expects {reported.Expect} of {reported.ExpectOf} nodes, but this node expects {_setup.Bootstrap.Expected} of {_setup.Bootstrap.Of}, so two tables could be created: set the same {InitialNodes} on all nodes, or the same {Expect}")
+                $"{rival.Address} expects {reported.Expect} of {reported.ExpectOf} nodes, but this node expects {_setup.Bootstrap.Expected} of {_setup.Bootstrap.MaxNodes}, so two tables could be created: set the same {InitialNodes} on all nodes, or the same {Expect}")
             : $"{rival.Address} has different bootstrap nodes than this node ({string.Join(", ", List!.Entries)}), so two tables could be created: set the same Seeds on all nodes";
     }
 
@@ -238,7 +238,7 @@ internal sealed class Bootstrap
     private bool PreventsNewRegister(Lineage reported) =>
         !reported.IsNone && (_parent.IsNone || (reported.Incarnation != _parent.Incarnation && reported.Ordinal >= _parent.Ordinal));
 
-    private string? WaitForNotices(long now, IReadOnlyCollection<AgreementPeer> peers)
+    private string? CheckNotices(long now, IReadOnlyCollection<AgreementPeer> peers)
     {
         AgreementPeer? silent = null;
         foreach (var peer in peers)
@@ -265,34 +265,34 @@ internal sealed class Bootstrap
             var isFirst = _setup.Address.Port == GossipAddress.DefaultPort;
             return others.Find(peer => peer.Address.Port < _setup.Address.Port) is { } first ? $"{first.Address} is creating the table"
                 : !isFirst && now - _startedAt < _timing.DeveloperTimeout.Ticks ? "this node is looking for the node at the default port"
-                : isFirst && others.Count > 0 && now - _startedAt < _timing.DeveloperAnnouncement.Ticks ? $"{others[0].Address} may be creating the table"
+                : isFirst && others.Count > 0 && now - _startedAt < _timing.DeveloperDefaultPortDelay.Ticks ? $"{others[0].Address} may be creating the table"
                 : null;
         }
 
-        if (_assignment!.Surplus is { } surplus)
+        if (_assignment!.SurplusNode is { } surplus)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
                 $"more than {List!.Entries.Length} nodes {(_parent.IsNone ? "are present" : "are known")} as bootstrap nodes, {surplus.Address} among them, so two groups could each create a table: raise {InitialNodes} (or {Expect}) on all nodes{(_parent.IsNone ? "" : $", or recover the {_setup.Name} on a node that votes")}");
         }
 
-        var here = _assignment.Present.Count;
-        var isQuorate = here >= Needed;
+        var presentCount = _assignment.Present.Count;
+        var isQuorate = presentCount >= RequiredCount;
         _quorateSince = isQuorate ? Math.Min(_quorateSince, now) : long.MaxValue;
-        if (isQuorate && (_assignment.IsComplete || now - _quorateSince >= _timing.Completeness.Ticks))
+        if (isQuorate && (_assignment.IsComplete || now - _quorateSince >= _timing.MissingNodesTimeout.Ticks))
         {
             return null;
         }
 
-        return string.Create(CultureInfo.InvariantCulture, $"{here} of {List!.Entries.Length} bootstrap nodes are present, {Needed} are needed; missing: {_assignment.Missing}");
+        return string.Create(CultureInfo.InvariantCulture, $"{presentCount} of {List!.Entries.Length} bootstrap nodes are present, {RequiredCount} are needed; missing: {_assignment.MissingDescription}");
     }
 
     private List<VoterCandidate> Candidates(IReadOnlyCollection<AgreementPeer> peers)
     {
-        var zones = peers.Where(peer => peer.Notice is not null).ToDictionary(peer => peer.Id, peer => peer.Notice!);
+        var notices = peers.Where(peer => peer.Notice is not null).ToDictionary(peer => peer.Id, peer => peer.Notice!);
         return
         [
-            .. _assignment!.Present.Values.Select(acceptor => zones.TryGetValue(acceptor.Node, out var notice)
+            .. _assignment!.Present.Values.Select(acceptor => notices.TryGetValue(acceptor.Node, out var notice)
                 ? new VoterCandidate(acceptor, notice.Zone, IsBootstrapNode: true, notice.IsDurable)
                 : new VoterCandidate(acceptor, _setup.Zone, IsBootstrapNode: true, _setup.IsDurable)),
         ];

@@ -14,7 +14,7 @@ internal sealed class BootstrapAssignment
     private readonly bool _isByNumber;
     private readonly bool _isSuccession;
     private readonly Guid _inferred;
-    private readonly Dictionary<AcceptorId, int> _entries = [];
+    private readonly Dictionary<AcceptorId, int> _slots = [];
     private readonly SortedDictionary<int, AcceptorId> _present = [];
 
     /// <param name="setup">The setup of the node.</param>
@@ -29,7 +29,7 @@ internal sealed class BootstrapAssignment
     {
         (_setup, _list, OwnIndex, _inferred, _isSuccession) = (setup, list, ownIndex, inferred, isSuccession);
         _isByNumber = setup.Bootstrap.Kind == BootstrapKind.Expected;
-        _entries[setup.Acceptor] = ownIndex;
+        _slots[setup.Acceptor] = ownIndex;
     }
 
     public int OwnIndex { get; }
@@ -41,7 +41,7 @@ internal sealed class BootstrapAssignment
     /// A bootstrap node to name in the message if there are more bootstrap nodes than slots, otherwise null. When a successor is being created, absent
     /// nodes count too.
     /// </summary>
-    public AgreementPeer? Surplus { get; private set; }
+    public AgreementPeer? SurplusNode { get; private set; }
 
     /// <summary>The number of present nodes that get to propose the register before this node does.</summary>
     public int Rank => _isByNumber
@@ -49,7 +49,7 @@ internal sealed class BootstrapAssignment
         : _present.Keys.Count(index => index < OwnIndex);
 
     /// <summary>Describes the missing nodes.</summary>
-    public string Missing => _isByNumber
+    public string MissingDescription => _isByNumber
         ? string.Create(CultureInfo.InvariantCulture, $"{_list.Entries.Length - _present.Count} of at most {_list.Entries.Length} nodes")
         : string.Join(", ", _list.Entries.Where((_, index) => !_present.ContainsKey(index)));
 
@@ -71,22 +71,22 @@ internal sealed class BootstrapAssignment
             .ToList();
         if (_isByNumber)
         {
-            Surplus = (_isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= _list.Entries.Length ? all[^1] : null;
+            SurplusNode = (_isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= _list.Entries.Length ? all[^1] : null;
             var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Notice!.Store));
             if (!isProposing)
             {
-                Part(present);
+                ResolveConflicts(present);
             }
 
-            Enter(present);
+            AssignSlots(present);
         }
 
         foreach (var peer in bootstrapNodes)
         {
             var acceptor = new AcceptorId(peer.Id, peer.Notice!.Store);
-            if (_isByNumber && _entries.TryGetValue(acceptor, out var entry))
+            if (_isByNumber && _slots.TryGetValue(acceptor, out var slot))
             {
-                _present.TryAdd(entry, acceptor); // if two present stores share a slot, the second one waits
+                _present.TryAdd(slot, acceptor); // if two present stores share a slot, the second one waits
             }
             else if (!_isByNumber && _list.IndexOf(peer.Address) is >= 0 and var index)
             {
@@ -100,17 +100,17 @@ internal sealed class BootstrapAssignment
     /// <c>ExpectOf</c> counts, even if it is disconnected, unless it has left and had no durable store.
     /// </summary>
     private bool CountsForSuccessor(AgreementPeer peer) =>
-        peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == _setup.Bootstrap.Expected && notice.ExpectOf == _setup.Bootstrap.Of && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);
+        peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == _setup.Bootstrap.Expected && notice.ExpectOf == _setup.Bootstrap.MaxNodes && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);
 
     /// <summary>Resolves conflicts in which several present stores share a slot. One store keeps the slot, and the others lose it.</summary>
-    private void Part(List<AcceptorId> present)
+    private void ResolveConflicts(List<AcceptorId> present)
     {
         HashSet<int> taken = [OwnIndex];
         foreach (var acceptor in present)
         {
-            if (_entries.TryGetValue(acceptor, out var entry) && !taken.Add(entry))
+            if (_slots.TryGetValue(acceptor, out var slot) && !taken.Add(slot))
             {
-                _entries.Remove(acceptor);
+                _slots.Remove(acceptor);
             }
         }
     }
@@ -119,15 +119,15 @@ internal sealed class BootstrapAssignment
     /// Assigns a slot to each new store. In order of preference, that is the slot of the node's previous store, an unused slot, or a slot whose node is
     /// absent. Two stores may then share a slot, but only one of them is asked to vote at a time.
     /// </summary>
-    private void Enter(List<AcceptorId> present)
+    private void AssignSlots(List<AcceptorId> present)
     {
-        var taken = present.Where(_entries.ContainsKey).Select(acceptor => _entries[acceptor]).Append(OwnIndex).ToHashSet();
-        foreach (var acceptor in present.Where(acceptor => !_entries.ContainsKey(acceptor)))
+        var taken = present.Where(_slots.ContainsKey).Select(acceptor => _slots[acceptor]).Append(OwnIndex).ToHashSet();
+        foreach (var acceptor in present.Where(acceptor => !_slots.ContainsKey(acceptor)))
         {
-            var free = Enumerable.Range(0, _list.Entries.Length).Where(index => !taken.Contains(index)).OrderBy(index => !_entries.Any(met => met.Value == index && met.Key.Node == acceptor.Node)).ThenBy(index => _entries.ContainsValue(index)).Append(-1).First();
+            var free = Enumerable.Range(0, _list.Entries.Length).Where(index => !taken.Contains(index)).OrderBy(index => !_slots.Any(assigned => assigned.Value == index && assigned.Key.Node == acceptor.Node)).ThenBy(index => _slots.ContainsValue(index)).Append(-1).First();
             if (free >= 0)
             {
-                _entries.Add(acceptor, free);
+                _slots.Add(acceptor, free);
                 taken.Add(free);
             }
         }

@@ -26,8 +26,8 @@ internal enum BootstrapKind
 /// <param name="Kind">Which nodes create the register.</param>
 /// <param name="Nodes">The addresses of the bootstrap nodes, for <see cref="BootstrapKind.Listed"/>.</param>
 /// <param name="Expected">The number of nodes that must be present, for <see cref="BootstrapKind.Expected"/>.</param>
-/// <param name="Of">The maximum number of nodes that may take part, for <see cref="BootstrapKind.Expected"/>.</param>
-internal sealed record BootstrapPlan(BootstrapKind Kind, ImmutableArray<NodeEndpoint> Nodes, int Expected = 0, int Of = 0)
+/// <param name="MaxNodes">The maximum number of nodes that may take part, for <see cref="BootstrapKind.Expected"/>.</param>
+internal sealed record BootstrapPlan(BootstrapKind Kind, ImmutableArray<NodeEndpoint> Nodes, int Expected = 0, int MaxNodes = 0)
 {
     public static BootstrapPlan Never { get; } = new(BootstrapKind.Never, []);
 

@@ -11,14 +11,14 @@ internal sealed record BootstrapTiming
     /// know of a register that the others forgot when they restarted without their stores. A node that creates the register alone waits equally long for its
     /// seeds.
     /// </summary>
-    public TimeSpan Completeness { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan MissingNodesTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// How long a bootstrap node without a data directory waits after it starts, even if all bootstrap nodes are present. During this time, members that
     /// remember the node contact it and report the existing register. The value matches the delay after which members try to contact a node that has just
     /// died.
     /// </summary>
-    public TimeSpan Listening { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan VolatileStartDelay { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long the bootstrap is delayed when only observers (nodes that never vote) report a register. That register may be gone.</summary>
     public TimeSpan ObserverDelay { get; init; } = TimeSpan.FromSeconds(5);
@@ -41,5 +41,5 @@ internal sealed record BootstrapTiming
     /// <summary>
     /// How long the node at the default port waits if another node without options is present, because that node may already be creating the table.
     /// </summary>
-    public TimeSpan DeveloperAnnouncement { get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan DeveloperDefaultPortDelay { get; init; } = TimeSpan.FromMilliseconds(500);
 }

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox outbox)
 {
     /// <summary>A deadline that is always in the past.</summary>
-    private const long AtOnce = 0;
+    private const long Immediately = 0;
 
     /// <summary>
     /// The lowest tag of a read query. A reply echoes the tag of its request, and the proposer on the same node uses lower tags, so the tag shows where a
@@ -15,13 +15,13 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// </summary>
     public const ulong FirstTag = 1UL << 63;
 
-    private readonly List<(long Ticket, long Deadline)> _next = [];
-    private readonly List<(long Ticket, long Deadline)> _served = [];
-    private QuorumRead? _look;
+    private readonly List<(long Ticket, long Deadline)> _queued = [];
+    private readonly List<(long Ticket, long Deadline)> _inFlight = [];
+    private QuorumRead? _query;
     private ulong _tag = FirstTag;
-    private uint _nearest;
-    private long _againAt = long.MaxValue;
-    private TimeSpan _wait = timing.Timeout;
+    private uint _nextDataSource;
+    private long _retryAt = long.MaxValue;
+    private TimeSpan _timeout = timing.Timeout;
     private bool _confirming;
     private HashSet<AcceptorId> _silent = [];
     private readonly HashSet<AcceptorId> _unreachable = [];
@@ -31,19 +31,19 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// <summary>The ballot in which <see cref="Known"/>, the latest value that this node knows, was chosen.</summary>
     public Ballot KnownBallot { get; private set; }
 
-    public int Waiting => _next.Count + _served.Count;
+    public int WaitingCount => _queued.Count + _inFlight.Count;
 
     public long NextDeadline
     {
         get
         {
-            var next = _againAt;
-            foreach (var (_, deadline) in _next)
+            var next = _retryAt;
+            foreach (var (_, deadline) in _queued)
             {
                 next = Math.Min(next, deadline);
             }
 
-            foreach (var (_, deadline) in _served)
+            foreach (var (_, deadline) in _inFlight)
             {
                 next = Math.Min(next, deadline);
             }
@@ -53,79 +53,79 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     }
 
     /// <summary>The latest deadline of the reads that the current query serves.</summary>
-    public long LastDeadline => _served.Count == 0 ? 0 : _served.Max(read => read.Deadline);
+    public long LastDeadline => _inFlight.Count == 0 ? 0 : _inFlight.Max(read => read.Deadline);
 
-    public void Add(long ticket, long deadline) => _next.Add((ticket, deadline));
+    public void Add(long ticket, long deadline) => _queued.Add((ticket, deadline));
 
     /// <summary>Whether a reply is for a read, and not for the node's proposer.</summary>
     public static bool IsForRead(AcceptorReply reply) => reply.Tag >= FirstTag;
 
-    public bool Asked(ulong tag) => _look is not null && tag == _tag;
+    public bool IsCurrentQuery(ulong tag) => _query is not null && tag == _tag;
 
     /// <summary>Whether the query has timed out, and the answers show no value that a majority agrees on.</summary>
-    public bool IsContested(long now) => now >= _againAt && _look is { IsContested: true };
+    public bool IsContested(long now) => now >= _retryAt && _query is { IsContested: true };
 
     /// <summary>Starts a query if a read is waiting. Restarts the current query if it has timed out or the epoch has changed.</summary>
     public void Update(long now, RegisterId register, Configuration configuration)
     {
-        var hasLapsed = _look is not null && now >= _againAt;
-        var isUnderWay = _look is not null && _look.Register == register && !hasLapsed;
-        if (_confirming || isUnderWay || Waiting == 0)
+        var hasTimedOut = _query is not null && now >= _retryAt;
+        var isInProgress = _query is not null && _query.Register == register && !hasTimedOut;
+        if (_confirming || isInProgress || WaitingCount == 0)
         {
             return;
         }
 
-        if (hasLapsed && _againAt != AtOnce)
+        if (hasTimedOut && _retryAt != Immediately)
         {
             // Double the timeout. Replies to an earlier query do not count, so distant acceptors might otherwise never answer in time.
-            _wait = TimeSpan.FromTicks(Math.Min(_wait.Ticks * 2, timing.TimeoutMax.Ticks));
+            _timeout = TimeSpan.FromTicks(Math.Min(_timeout.Ticks * 2, timing.TimeoutMax.Ticks));
         }
 
-        _served.AddRange(_next);
-        _next.Clear();
+        _inFlight.AddRange(_queued);
+        _queued.Clear();
         var own = configuration.Acceptors.FirstOrDefault(acceptor => acceptor.Node == self);
-        var nearest = own != default && _look is null ? own : configuration.Acceptors[(int)(_nearest++ % (uint)configuration.Acceptors.Length)];
+        var dataSource = own != default && _query is null ? own : configuration.Acceptors[(int)(_nextDataSource++ % (uint)configuration.Acceptors.Length)];
         _silent = [.. configuration.Acceptors];
         _unreachable.Clear();
-        _look = QuorumRead.Begin(register, configuration, Known, nearest, ++_tag, outbox.Requests);
-        _againAt = now + _wait.Ticks;
+        _query = QuorumRead.Begin(register, configuration, Known, dataSource, ++_tag, outbox.Requests);
+        _retryAt = now + _timeout.Ticks;
     }
 
     /// <summary>Handles a reply. Returns true if the query is inconclusive, so that a proposer must run a Paxos round to determine the current value.</summary>
     public bool OnReply(AcceptorReply reply)
     {
-        if (_look is null || reply.Tag != _tag)
+        if (_query is null || reply.Tag != _tag)
         {
             return false;
         }
 
         _silent.Remove(reply.From);
-        switch (_look.OnReply(reply, out var value))
+        switch (_query.OnReply(reply, out var value))
         {
             case ReadStatus.Current when !value!.Lineage.IsNone: // a register that does not exist yet cannot be read
-                Answer(value, ((Report)reply).Accepted);
+                CompleteReads(value, ((Report)reply).Accepted);
                 return false;
             case ReadStatus.Undecided:
             case ReadStatus.Moved: // the epoch has ended, and a proposer may still have to open the next one
                 return true;
-            case ReadStatus.Missing:
-                _againAt = AtOnce; // asks another acceptor for the value at once
+            case ReadStatus.ValueMissing:
+                _retryAt = Immediately; // asks another acceptor for the value at once
                 return false;
             default:
-                return IsContestedByAllThereAre();
+                return IsContestedAmongReachable();
         }
     }
 
     /// <summary>Stops waiting for the answer of an unreachable node. Returns true if the query is inconclusive, so that a proposer must run a round.</summary>
     public bool OnUnreachable(NodeId node)
     {
-        if (_look is null)
+        if (_query is null)
         {
             return false;
         }
 
         _unreachable.UnionWith(_silent.Where(acceptor => acceptor.Node == node));
-        return IsContestedByAllThereAre();
+        return IsContestedAmongReachable();
     }
 
     /// <summary>
@@ -135,8 +135,8 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     public void AwaitConfirmation()
     {
         _confirming = true;
-        _look = null;
-        _againAt = long.MaxValue;
+        _query = null;
+        _retryAt = long.MaxValue;
     }
 
     /// <summary>
@@ -146,12 +146,12 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     public RegisterValue? OnConfirmed(ProposalAnswer answer, RegisterId register)
     {
         _confirming = false;
-        if (answer.Delta?.From(Known) is not { } value || (register.Epoch > 0 && value.Lineage.Incarnation != register.Register))
+        if (answer.Delta?.ApplyTo(Known) is not { } value || (register.Epoch > 0 && value.Lineage.Incarnation != register.Id))
         {
             return null;
         }
 
-        Answer(value, answer.Ballot);
+        CompleteReads(value, answer.Ballot);
         return value;
     }
 
@@ -161,7 +161,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// </summary>
     public void Learn(ProposalAnswer answer, RegisterId register)
     {
-        if (answer.Delta?.From(Known) is { } value && value.Lineage.Incarnation == register.Register)
+        if (answer.Delta?.ApplyTo(Known) is { } value && value.Lineage.Incarnation == register.Id)
         {
             (Known, KnownBallot) = (value, answer.Ballot);
         }
@@ -169,59 +169,59 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
     public void Expire(long now)
     {
-        Expire(_next, now);
-        Expire(_served, now);
-        if (_served.Count == 0)
+        Expire(_queued, now);
+        Expire(_inFlight, now);
+        if (_inFlight.Count == 0)
         {
-            Forget();
+            ResetQuery();
         }
     }
 
     public void Stop()
     {
-        foreach (var (ticket, _) in _next.Concat(_served))
+        foreach (var (ticket, _) in _queued.Concat(_inFlight))
         {
             outbox.Results.Add(new ClientResult(ticket, ClientStatus.Stopped));
         }
 
-        _next.Clear();
-        _served.Clear();
-        Forget();
+        _queued.Clear();
+        _inFlight.Clear();
+        ResetQuery();
     }
 
     /// <summary>
     /// Whether waiting longer is pointless: some acceptors are unreachable, all others have answered, and no majority agrees. If a majority agrees but the
     /// value itself has not arrived, schedules an immediate query that asks another acceptor for it.
     /// </summary>
-    private bool IsContestedByAllThereAre()
+    private bool IsContestedAmongReachable()
     {
-        if (_unreachable.Count == 0 || _look is not { IsAnswered: true } look || !_silent.IsSubsetOf(_unreachable))
+        if (_unreachable.Count == 0 || _query is not { IsAnswered: true } query || !_silent.IsSubsetOf(_unreachable))
         {
             return false;
         }
 
-        _againAt = look.IsContested ? _againAt : AtOnce;
-        return look.IsContested;
+        _retryAt = query.IsContested ? _retryAt : Immediately;
+        return query.IsContested;
     }
 
-    private void Answer(RegisterValue value, Ballot ballot)
+    private void CompleteReads(RegisterValue value, Ballot ballot)
     {
         (Known, KnownBallot) = (value, ballot);
-        foreach (var (ticket, _) in _served)
+        foreach (var (ticket, _) in _inFlight)
         {
             outbox.Results.Add(new ClientResult(ticket, ClientStatus.Done, default, value));
         }
 
-        _served.Clear();
-        _wait = timing.Timeout;
-        Forget();
+        _inFlight.Clear();
+        _timeout = timing.Timeout;
+        ResetQuery();
     }
 
-    private void Forget()
+    private void ResetQuery()
     {
-        _look = null;
+        _query = null;
         _confirming = false;
-        _againAt = long.MaxValue;
+        _retryAt = long.MaxValue;
     }
 
     private void Expire(List<(long Ticket, long Deadline)> reads, long now)

@@ -10,11 +10,11 @@ internal sealed class QuorumRead
     private readonly Dictionary<AcceptorId, Report> _reports = [];
     private readonly HashSet<AcceptorId> _absent = [];
     private readonly RegisterValue? _known;
-    private readonly AcceptorId _nearest;
+    private readonly AcceptorId _dataSource;
     private readonly ulong _tag;
 
-    private QuorumRead(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId nearest, ulong tag) =>
-        (Register, Configuration, _known, _nearest, _tag) = (register, configuration, known, nearest, tag);
+    private QuorumRead(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag) =>
+        (Register, Configuration, _known, _dataSource, _tag) = (register, configuration, known, dataSource, tag);
 
     public RegisterId Register { get; }
 
@@ -34,17 +34,17 @@ internal sealed class QuorumRead
     /// <param name="register">The epoch.</param>
     /// <param name="configuration">The voters of the epoch.</param>
     /// <param name="known">The latest value that the reader has. If it is still current, the acceptors send only its position (revision and digest).</param>
-    /// <param name="nearest">The acceptor that is asked for the data that the reader lacks. The others send only their positions.</param>
+    /// <param name="dataSource">The acceptor that is asked for the data that the reader lacks. The others send only their positions.</param>
     /// <param name="tag">A number that the replies echo, to tell them from replies to other queries.</param>
     /// <param name="requests">Receives the requests.</param>
-    public static QuorumRead Begin(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId nearest, ulong tag, List<AcceptorRequest> requests)
+    public static QuorumRead Begin(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag, List<AcceptorRequest> requests)
     {
         foreach (var acceptor in configuration.Acceptors)
         {
-            requests.Add(new Query(known?.Position ?? Position.Nowhere, acceptor == nearest) { Register = register, To = acceptor, Tag = tag });
+            requests.Add(new Query(known?.Position ?? Position.None, acceptor == dataSource) { Register = register, To = acceptor, Tag = tag });
         }
 
-        return new QuorumRead(register, configuration, known, nearest, tag);
+        return new QuorumRead(register, configuration, known, dataSource, tag);
     }
 
     /// <summary>Handles a reply.</summary>
@@ -79,14 +79,14 @@ internal sealed class QuorumRead
         if (same >= Configuration.Majority)
         {
             value = Find(report.Position);
-            return value is null ? MissingOrPending() : value.Next is null ? ReadStatus.Current : ReadStatus.Moved;
+            return value is null ? MissingOrPending() : value.NextConfiguration is null ? ReadStatus.Current : ReadStatus.Moved;
         }
 
         return _reports.Count == Configuration.Acceptors.Length ? ReadStatus.Undecided : ReadStatus.Pending;
     }
 
     private ReadStatus MissingOrPending() =>
-        _reports.ContainsKey(_nearest) || _reports.Count == Configuration.Acceptors.Length ? ReadStatus.Missing : ReadStatus.Pending;
+        _reports.ContainsKey(_dataSource) || _reports.Count == Configuration.Acceptors.Length ? ReadStatus.ValueMissing : ReadStatus.Pending;
 
     private RegisterValue? Find(Position position)
     {
@@ -97,7 +97,7 @@ internal sealed class QuorumRead
 
         foreach (var report in _reports.Values)
         {
-            if (report.Delta is { } delta && delta.After == position && delta.From(_known) is { } value)
+            if (report.Delta is { } delta && delta.After == position && delta.ApplyTo(_known) is { } value)
             {
                 return value;
             }
@@ -123,5 +123,5 @@ internal enum ReadStatus
     Undecided,
 
     /// <summary>A majority agrees on a value, but the acceptor that was asked for the data has a different one. The query must be repeated.</summary>
-    Missing,
+    ValueMissing,
 }

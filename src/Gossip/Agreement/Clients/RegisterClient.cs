@@ -17,7 +17,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>
     /// The deadline of a <see cref="Probe"/>, as a multiple of <see cref="ClientTiming.TimeoutMax"/>. It gives a takeover time to finish even on slow disks.
     /// </summary>
-    private const int ProbeAttempts = 4;
+    private const int ProbeDeadlineFactor = 4;
 
     /// <summary>
     /// The minimum time from the last answer to the next probe, as a multiple of the average duration of a round. It keeps probes from saturating slow disks.
@@ -28,14 +28,14 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// How long the coordinator may stay silent, per pending change, before another voter is asked to take over. The limit grows with the number of changes,
     /// because a burst of hundreds can take a second on a busy CPU.
     /// </summary>
-    private static readonly long BurstTicks = TimeSpan.FromMilliseconds(4).Ticks;
+    private static readonly long SilenceTicksPerChange = TimeSpan.FromMilliseconds(4).Ticks;
 
-    private readonly SortedDictionary<ulong, PendingChange> _asked = [];
+    private readonly SortedDictionary<ulong, PendingChange> _pending = [];
     private readonly ClientReads _reads = new(self.Id, timing, outbox);
     private ulong _sequence;
     private NodeId _leader;
     private long _answeredAt;
-    private long _usualTime;
+    private long _averageDuration;
 
     public RegisterId Register { get; private set; }
 
@@ -47,7 +47,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>The ballot in which <see cref="Known"/> was chosen.</summary>
     public Ballot KnownBallot => _reads.KnownBallot;
 
-    public int Waiting => _asked.Count + _reads.Waiting;
+    public int WaitingCount => _pending.Count + _reads.WaitingCount;
 
     /// <summary>The node to which a change would be sent. None while no configuration is known.</summary>
     public NodeId Leader => !_leader.IsNone || Configuration is null ? _leader : Configuration.Acceptors[0].Node;
@@ -57,22 +57,22 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         get
         {
             var next = _reads.NextDeadline;
-            foreach (var asked in _asked.Values)
+            foreach (var pending in _pending.Values)
             {
-                next = Math.Min(next, Math.Min(asked.Deadline, asked.RetryAt));
+                next = Math.Min(next, Math.Min(pending.Deadline, pending.RetryAt));
             }
 
             return next;
         }
     }
 
-    private ulong FirstOutstanding => _asked.Count == 0 ? _sequence + 1 : _asked.Keys.First();
+    private ulong FirstOutstanding => _pending.Count == 0 ? _sequence + 1 : _pending.Keys.First();
 
     /// <summary>Switches to an epoch (a list of voters), and resends all pending requests to its voters.</summary>
     public void Follow(long now, RegisterId register, Configuration configuration)
     {
         // Ignore old epochs. That includes epoch 0 (the bootstrap) once a register exists, because a register is never created twice.
-        var isOld = Configuration is not null && (register.Register == Register.Register ? register.Epoch <= Register.Epoch : register.Epoch == 0 && Register.Epoch > 0);
+        var isOld = Configuration is not null && (register.Id == Register.Id ? register.Epoch <= Register.Epoch : register.Epoch == 0 && Register.Epoch > 0);
         if (isOld)
         {
             return;
@@ -80,12 +80,12 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
         (Register, Configuration) = (register, configuration);
         _leader = default;
-        foreach (var asked in _asked.Values)
+        foreach (var pending in _pending.Values)
         {
-            Ask(now, asked, insist: false);
+            Send(now, pending, takeOver: false);
         }
 
-        CheckRetries(now);
+        UpdateReads(now);
     }
 
     /// <summary>
@@ -94,7 +94,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// </summary>
     private void FollowEpoch(long now, RegisterId register, Configuration configuration)
     {
-        if (Register.Epoch == 0 || register.Register == Register.Register)
+        if (Register.Epoch == 0 || register.Id == Register.Id)
         {
             Follow(now, register, configuration);
         }
@@ -109,10 +109,10 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// </summary>
     public void Probe(long now, long ticket, NodeId coordinator)
     {
-        if (now - _answeredAt >= RoundsBetweenProbes * _usualTime && _asked.Values.All(asked => asked.Ticket != ticket))
+        if (now - _answeredAt >= RoundsBetweenProbes * _averageDuration && _pending.Values.All(pending => pending.Ticket != ticket))
         {
             _leader = coordinator;
-            Begin(now, ticket, default, now + (ProbeAttempts * timing.TimeoutMax.Ticks), timing.ProbeTimeout);
+            Begin(now, ticket, default, now + (ProbeDeadlineFactor * timing.TimeoutMax.Ticks), timing.ProbeTimeout);
         }
     }
 
@@ -120,13 +120,13 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     public void Read(long now, long ticket, long deadline)
     {
         _reads.Add(ticket, deadline);
-        CheckRetries(now);
+        UpdateReads(now);
     }
 
     /// <summary>Handles the answer of a node's proposer.</summary>
     public void OnAnswer(long now, NodeId from, ProposalAnswer answer)
     {
-        if (answer.Id.Session != self || !_asked.TryGetValue(answer.Id.Sequence, out var asked))
+        if (answer.Id.Session != self || !_pending.TryGetValue(answer.Id.Sequence, out var pending))
         {
             return;
         }
@@ -135,24 +135,24 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         {
             case Verdict.Decided:
                 (_leader, _answeredAt) = (from, now);
-                Finish(now, asked, ClientStatus.Done, answer);
+                CompleteWithAnswer(now, pending, ClientStatus.Done, answer);
                 break;
-            case Verdict.Void:
+            case Verdict.Stale:
                 // The result has been discarded, so a retry cannot get it either. This happens only if two processes share one identity.
-                Finish(now, asked, ClientStatus.Unknown, answer);
+                CompleteWithAnswer(now, pending, ClientStatus.Unknown, answer);
                 break;
-            case var _ when from != asked.Target:
+            case var _ when from != pending.Target:
                 break; // the change has since been sent to another node
-            case Verdict.NotLeader when !answer.Leader.Id.IsNone && answer.Leader.Id != from && asked.Hops++ < MaxHops:
+            case Verdict.NotLeader when !answer.Leader.Id.IsNone && answer.Leader.Id != from && pending.Hops++ < MaxHops:
                 _leader = answer.Leader.Id;
-                Ask(now, asked, insist: false);
+                Send(now, pending, takeOver: false);
                 break;
-            case Verdict.NotLeader or Verdict.Unfounded:
-                Forget(from);
-                Pause(now, asked, insistNext: true); // there is no coordinator, so the next voter should take over
+            case Verdict.NotLeader or Verdict.NoRegister:
+                ForgetLeader(from);
+                Pause(now, pending, takeOverOnRetry: true); // there is no coordinator, so the next voter should take over
                 break;
             case Verdict.Busy:
-                Pause(now, asked, insistNext: false);
+                Pause(now, pending, takeOverOnRetry: false);
                 break;
         }
     }
@@ -160,7 +160,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>Handles an acceptor's reply to a query.</summary>
     public void OnReply(long now, AcceptorReply reply)
     {
-        if (reply is Moved moved && _reads.Asked(reply.Tag))
+        if (reply is Moved moved && _reads.IsCurrentQuery(reply.Tag))
         {
             if (!Configuration!.HasVoterOn(reply.From.Node))
             {
@@ -173,67 +173,67 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
         if (_reads.OnReply(reply))
         {
-            Confirm(now);
+            RequestConfirmation(now);
         }
 
-        CheckRetries(now);
+        UpdateReads(now);
     }
 
     /// <summary>Handles a node that cannot be reached. Changes that were sent to that node are resent to the next voter.</summary>
     public void OnUnreachable(long now, NodeId node)
     {
-        Forget(node);
-        foreach (var asked in _asked.Values)
+        ForgetLeader(node);
+        foreach (var pending in _pending.Values)
         {
-            if (asked.Target == node && asked.Hops++ < MaxHops)
+            if (pending.Target == node && pending.Hops++ < MaxHops)
             {
-                Ask(now, asked, insist: true);
+                Send(now, pending, takeOver: true);
             }
         }
 
         if (_reads.OnUnreachable(node))
         {
-            Confirm(now);
+            RequestConfirmation(now);
         }
 
-        CheckRetries(now);
+        UpdateReads(now);
     }
 
     public void OnTick(long now)
     {
-        foreach (var asked in _asked.Values.ToArray())
+        foreach (var pending in _pending.Values.ToArray())
         {
-            if (asked.Deadline <= now)
+            if (pending.Deadline <= now)
             {
-                End(asked, asked.IsSent ? ClientStatus.Unknown : ClientStatus.NotSent);
+                Complete(pending, pending.IsSent ? ClientStatus.Unknown : ClientStatus.NotSent);
             }
-            else if (asked.RetryAt <= now)
+            else if (pending.RetryAt <= now)
             {
-                ContinueLater(now, asked);
+                Retry(now, pending);
             }
         }
 
         _reads.Expire(now);
         if (_reads.IsContested(now))
         {
-            Confirm(now);
+            RequestConfirmation(now);
         }
 
-        CheckRetries(now);
+        UpdateReads(now);
     }
 
     /// <summary>Ends all waiting requests.</summary>
     public void Stop()
     {
-        foreach (var asked in _asked.Values.ToArray())
+        foreach (var pending in _pending.Values.ToArray())
         {
-            End(asked, asked.IsSent ? ClientStatus.Abandoned : ClientStatus.Stopped);
+            Complete(pending, pending.IsSent ? ClientStatus.Abandoned : ClientStatus.Stopped);
         }
 
         _reads.Stop();
     }
 
-    private void CheckRetries(long now)
+    private void UpdateReads(long now)
     {
         if (Configuration is not null)
         {
@@ -242,37 +242,37 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     }
 
     /// <summary>Requests an empty round after an inconclusive read, because only a round can settle whether a change in progress takes effect.</summary>
-    private void Confirm(long now)
+    private void RequestConfirmation(long now)
     {
         Begin(now, ticket: 0, default, _reads.LastDeadline);
         _reads.AwaitConfirmation();
     }
 
-    private void Begin(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, TimeSpan leastWait = default)
+    private void Begin(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, TimeSpan minTimeout = default)
     {
-        var asked = new PendingChange(new ChangeId(self, ++_sequence), body, ticket, deadline) { BeganAt = now, Wait = TimeSpan.FromTicks(Math.Max(Timeout().Ticks, leastWait.Ticks)) };
-        _asked.Add(asked.Id.Sequence, asked);
-        Ask(now, asked, insist: false);
+        var pending = new PendingChange(new ChangeId(self, ++_sequence), body, ticket, deadline) { BeganAt = now, AttemptTimeout = TimeSpan.FromTicks(Math.Max(GetInitialTimeout().Ticks, minTimeout.Ticks)) };
+        _pending.Add(pending.Id.Sequence, pending);
+        Send(now, pending, takeOver: false);
     }
 
     /// <summary>
     /// Gets the initial timeout of a change, which grows with the average duration of a change. With a fixed timeout, overloaded voters would be asked to
     /// take over again and again, which would add to their load.
     /// </summary>
-    private TimeSpan Timeout() => TimeSpan.FromTicks(Math.Clamp(2 * _usualTime, timing.Timeout.Ticks, Math.Max(timing.Timeout.Ticks, timing.TimeoutMax.Ticks)));
+    private TimeSpan GetInitialTimeout() => TimeSpan.FromTicks(Math.Clamp(2 * _averageDuration, timing.Timeout.Ticks, Math.Max(timing.Timeout.Ticks, timing.TimeoutMax.Ticks)));
 
-    private void Finish(long now, PendingChange asked, ClientStatus status, ProposalAnswer answer)
+    private void CompleteWithAnswer(long now, PendingChange pending, ClientStatus status, ProposalAnswer answer)
     {
-        _usualTime += (now - asked.BeganAt - _usualTime) / 8; // a moving average, as for the round-trip time in RFC 6298
-        End(asked, status, answer.Result);
-        if (asked.Ticket == 0)
+        _averageDuration += (now - pending.BeganAt - _averageDuration) / 8; // a moving average, as for the round-trip time in RFC 6298
+        Complete(pending, status, answer.Result);
+        if (pending.Ticket == 0)
         {
             if (_reads.OnConfirmed(answer, Register) is { Configuration: { Epoch: > 0 } configuration } value)
             {
-                FollowEpoch(now, value.Id(default), configuration);
+                FollowEpoch(now, value.GetRegisterId(default), configuration);
             }
 
-            CheckRetries(now);
+            UpdateReads(now);
         }
         else
         {
@@ -280,61 +280,61 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
     }
 
-    private void End(PendingChange asked, ClientStatus status, ReadOnlyMemory<byte> result = default)
+    private void Complete(PendingChange pending, ClientStatus status, ReadOnlyMemory<byte> result = default)
     {
-        _asked.Remove(asked.Id.Sequence);
-        if (asked.Ticket != 0)
+        _pending.Remove(pending.Id.Sequence);
+        if (pending.Ticket != 0)
         {
-            outbox.Results.Add(new ClientResult(asked.Ticket, status, result, WasBusy: asked is { IsPausing: true, InsistNext: false }));
+            outbox.Results.Add(new ClientResult(pending.Ticket, status, result, WasBusy: pending is { IsPausing: true, TakeOverOnRetry: false }));
         }
     }
 
     /// <summary>Resends a change after its timeout has expired, or after a pause.</summary>
-    private void ContinueLater(long now, PendingChange asked)
+    private void Retry(long now, PendingChange pending)
     {
-        asked.Hops = 0;
+        pending.Hops = 0;
 
         // The coordinator is probably still working if it has decided other changes since this one was sent, or has just received a burst. The missing answer
         // then means that it is overloaded or that a message was lost, and a takeover would only add to the voters' load.
-        var isSlow = !asked.IsPausing && asked.Target == Leader && (_answeredAt > asked.SentAt || now - asked.SentAt < _asked.Count * BurstTicks);
-        if (!asked.IsPausing)
+        var isSlow = !pending.IsPausing && pending.Target == Leader && (_answeredAt > pending.SentAt || now - pending.SentAt < _pending.Count * SilenceTicksPerChange);
+        if (!pending.IsPausing)
         {
-            asked.Wait = TimeSpan.FromTicks(Math.Min(asked.Wait.Ticks * 2, timing.TimeoutMax.Ticks));
+            pending.AttemptTimeout = TimeSpan.FromTicks(Math.Min(pending.AttemptTimeout.Ticks * 2, timing.TimeoutMax.Ticks));
         }
 
-        if (!asked.IsPausing && !isSlow)
+        if (!pending.IsPausing && !isSlow)
         {
-            Forget(asked.Target);
+            ForgetLeader(pending.Target);
         }
 
-        Ask(now, asked, asked.InsistNext && !isSlow);
+        Send(now, pending, pending.TakeOverOnRetry && !isSlow);
     }
 
-    private void Pause(long now, PendingChange asked, bool insistNext)
+    private void Pause(long now, PendingChange pending, bool takeOverOnRetry)
     {
-        asked.IsPausing = true;
-        asked.InsistNext = insistNext;
-        asked.RetryAt = now + timing.BusyDelay.Ticks + random.NextTicks(timing.BusyDelay.Ticks);
+        pending.IsPausing = true;
+        pending.TakeOverOnRetry = takeOverOnRetry;
+        pending.RetryAt = now + timing.BusyDelay.Ticks + random.NextTicks(timing.BusyDelay.Ticks);
     }
 
-    private void Ask(long now, PendingChange asked, bool insist)
+    private void Send(long now, PendingChange pending, bool takeOver)
     {
-        if (Configuration is null || asked.Deadline <= now)
+        if (Configuration is null || pending.Deadline <= now)
         {
-            asked.RetryAt = asked.Deadline; // no voter is known yet, or the deadline has passed; Follow sends the change once there are voters
+            pending.RetryAt = pending.Deadline; // no voter is known yet, or the deadline has passed; Follow sends the change once there are voters
             return;
         }
 
-        asked.Target = Choose(asked, insist);
-        (asked.IsSent, asked.SentAt) = (true, now);
-        asked.IsPausing = false;
-        asked.InsistNext = true;
-        asked.RetryAt = now + asked.Wait.Ticks + random.NextTicks(asked.Wait.Ticks / 2);
-        var change = new Change(asked.Id, FirstOutstanding, asked.Body);
-        outbox.Proposals.Add((asked.Target, new Proposal(change, TimeSpan.FromTicks(asked.Deadline - now), insist, Known?.Position ?? Position.Nowhere, Register.Epoch > 0 ? Register.Register : Guid.Empty)));
+        pending.Target = ChooseTarget(pending, takeOver);
+        (pending.IsSent, pending.SentAt) = (true, now);
+        pending.IsPausing = false;
+        pending.TakeOverOnRetry = true;
+        pending.RetryAt = now + pending.AttemptTimeout.Ticks + random.NextTicks(pending.AttemptTimeout.Ticks / 2);
+        var change = new Change(pending.Id, FirstOutstanding, pending.Body);
+        outbox.Proposals.Add((pending.Target, new Proposal(change, TimeSpan.FromTicks(pending.Deadline - now), takeOver, Known?.Position ?? Position.None, Register.Epoch > 0 ? Register.Id : Guid.Empty)));
     }
 
-    private void Forget(NodeId node)
+    private void ForgetLeader(NodeId node)
     {
         if (_leader == node)
         {
@@ -343,18 +343,18 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     }
 
     /// <summary>
-    /// Chooses the node to send a change to: normally the presumed coordinator. With <paramref name="insist"/>, chooses the voter after the one that was
+    /// Chooses the node to send a change to: normally the presumed coordinator. With <paramref name="takeOver"/>, chooses the voter after the one that was
     /// asked last, so that all voters are tried in turn.
     /// </summary>
-    private NodeId Choose(PendingChange asked, bool insist)
+    private NodeId ChooseTarget(PendingChange pending, bool takeOver)
     {
         ImmutableArray<AcceptorId> voters = Configuration!.Acceptors;
-        if (!insist && !_leader.IsNone)
+        if (!takeOver && !_leader.IsNone)
         {
             return _leader;
         }
 
-        var last = insist ? asked.Target : default;
+        var last = takeOver ? pending.Target : default;
         for (var i = 0; i < voters.Length; i++)
         {
             if (voters[i].Node == last)
@@ -391,12 +391,12 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         /// </summary>
         public bool IsPausing { get; set; }
 
-        public bool InsistNext { get; set; }
+        public bool TakeOverOnRetry { get; set; }
 
         public long RetryAt { get; set; }
 
         /// <summary>The timeout of the next attempt.</summary>
-        public TimeSpan Wait { get; set; }
+        public TimeSpan AttemptTimeout { get; set; }
 
         /// <summary>The number of redirects since the last pause or timeout.</summary>
         public int Hops { get; set; }

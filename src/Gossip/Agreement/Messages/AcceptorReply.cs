@@ -28,7 +28,7 @@ internal sealed record Rejected(Ballot Ballot, Ballot Promised) : AcceptorReply;
 /// <summary>The acceptor cannot apply the batches of changes in an accept request to the value that it has.</summary>
 /// <param name="Ballot">The ballot of the request.</param>
 /// <param name="Held">
-/// The position of the acceptor's value, so that the proposer can resend the batches from there. <see cref="Position.Nowhere"/> if the acceptor needs the
+/// The position of the acceptor's value, so that the proposer can resend the batches from there. <see cref="Position.None"/> if the acceptor needs the
 /// whole value.
 /// </param>
 internal sealed record NeedsBase(Ballot Ballot, Position Held) : AcceptorReply;

@@ -22,12 +22,12 @@ internal sealed record Prepare(Ballot Ballot, Position Known) : AcceptorRequest;
 
 /// <summary>Asks the acceptor to accept a value (phase 2).</summary>
 /// <param name="Ballot">The ballot.</param>
-/// <param name="Next">
+/// <param name="NextBallot">
 /// The proposer's next ballot. An acceptor that accepts the value also promises this ballot. That saves phase 1 of the next round (Rystsov 2018,
 /// "CASPaxos" §2.2.1).
 /// </param>
 /// <param name="Delta">The value, as a delta from the value that the acceptor is expected to have.</param>
-internal sealed record Accept(Ballot Ballot, Ballot Next, ValueDelta Delta) : AcceptorRequest;
+internal sealed record Accept(Ballot Ballot, Ballot NextBallot, ValueDelta Delta) : AcceptorRequest;
 
 /// <summary>Asks for the accepted value, without changing the acceptor's state.</summary>
 /// <param name="Known">The position of the reader's value.</param>
@@ -57,10 +57,10 @@ internal sealed record Install(Ballot Accepted, RegisterValue Value) : AcceptorR
 /// <param name="After">The position of the resulting value.</param>
 internal sealed record ValueDelta(Position Base, ImmutableArray<Batch> Batches, RegisterValue? Full, Position After)
 {
-    public static ValueDelta Of(RegisterValue full) => new(Position.Nowhere, [], full, full.Position);
+    public static ValueDelta Of(RegisterValue full) => new(Position.None, [], full, full.Position);
 
     /// <summary>Applies the delta to <paramref name="held"/>. Returns null if that does not produce the value at <see cref="After"/>.</summary>
-    public RegisterValue? From(RegisterValue? held)
+    public RegisterValue? ApplyTo(RegisterValue? held)
     {
         var value = Full ?? (held?.Position == Base ? held.Apply(Batches) : null);
         return value?.Position == After ? value : null;

@@ -33,7 +33,7 @@ internal sealed class AgreementFormat(ValueFormat values)
         Query = 3,
         Stage = 4,
         Install = 5,
-        Inquiry = 6,
+        RegisterCopyRequest = 6,
         Promise = 16,
         Accepted = 17,
         Rejected = 18,
@@ -43,7 +43,7 @@ internal sealed class AgreementFormat(ValueFormat values)
         Absent = 22,
         Staged = 23,
         Installed = 24,
-        Testimony = 25,
+        RegisterCopy = 25,
     }
 
     public static byte[] Encode(AcceptorRequest request) => WireEncoding.Encode(request, Write, Overhead + request switch
@@ -72,7 +72,7 @@ internal sealed class AgreementFormat(ValueFormat values)
             Kind.Query => new Query(fields.Position, fields.Flag),
             Kind.Stage when fields.Value is { } value => new Stage(fields.Ballot, value),
             Kind.Install when fields.Value is { } value => new Install(fields.Ballot, value),
-            Kind.Inquiry => new RegisterCopyRequest(fields.Flag),
+            Kind.RegisterCopyRequest => new RegisterCopyRequest(fields.Flag),
             _ => null!,
         };
         if (!good || request is null)
@@ -98,7 +98,7 @@ internal sealed class AgreementFormat(ValueFormat values)
             Kind.Absent => new Absent(fields.OtherAcceptor, fields.Register, fields.Configuration),
             Kind.Staged => new Staged(fields.Position),
             Kind.Installed => new Installed(fields.Register),
-            Kind.Testimony => new RegisterCopy(
+            Kind.RegisterCopy => new RegisterCopy(
                 fields.Register, fields.Ballot, fields.Position, (long)fields.Height, TimeSpan.FromTicks((long)fields.Age), fields.Configuration, fields.Value),
             _ => null!,
         };
@@ -125,7 +125,7 @@ internal sealed class AgreementFormat(ValueFormat values)
                 break;
             case Accept accept:
                 AgreementFields.Write(ref writer, BallotField, accept.Ballot);
-                AgreementFields.Write(ref writer, OtherBallotField, accept.Next);
+                AgreementFields.Write(ref writer, OtherBallotField, accept.NextBallot);
                 ValueDeltaFormat.Write(ref writer, DeltaField, accept.Delta);
                 break;
             case Query query:
@@ -224,7 +224,7 @@ internal sealed class AgreementFormat(ValueFormat values)
 
     private static void Write(ref WireWriter writer, in RegisterId register)
     {
-        AgreementFields.Write(ref writer, RegisterField, register.Register);
+        AgreementFields.Write(ref writer, RegisterField, register.Id);
         writer.Number(EpochField, (ulong)register.Epoch);
     }
 
@@ -244,8 +244,8 @@ internal sealed class AgreementFormat(ValueFormat values)
         Absent => Kind.Absent,
         Staged => Kind.Staged,
         Installed => Kind.Installed,
-        RegisterCopyRequest => Kind.Inquiry,
-        RegisterCopy => Kind.Testimony,
+        RegisterCopyRequest => Kind.RegisterCopyRequest,
+        RegisterCopy => Kind.RegisterCopy,
         _ => throw new ArgumentOutOfRangeException(nameof(message), message, "Not an acceptor request or reply."),
     };
 
@@ -312,7 +312,7 @@ internal sealed class AgreementFormat(ValueFormat values)
             }
         }
 
-        fields.Kind = kind <= (ulong)Kind.Testimony ? (Kind)kind : Kind.None;
+        fields.Kind = kind <= (ulong)Kind.RegisterCopy ? (Kind)kind : Kind.None;
         fields.Register = new RegisterId(register, (long)epoch);
         return good && !reader.Malformed && epoch <= long.MaxValue && fields.Height <= long.MaxValue && fields.Age <= long.MaxValue;
     }

@@ -3,10 +3,10 @@ namespace Gossip.Agreement;
 /// <summary>A client's request to a proposer to decide a change.</summary>
 /// <param name="Change">The change.</param>
 /// <param name="Remaining">How much longer the client will wait.</param>
-/// <param name="Insist">Whether to take over even if another proposer seems to be active, because that proposer did not answer the client.</param>
+/// <param name="TakeOver">Whether to take over even if another proposer seems to be active, because that proposer did not answer the client.</param>
 /// <param name="Known">The position (revision and digest) of the latest value that the client has. The answer can then carry a delta from that value.</param>
 /// <param name="Register">The incarnation of the register that the client uses. A proposer of any other register refuses the change. Empty if unknown.</param>
-internal sealed record Proposal(Change Change, TimeSpan Remaining, bool Insist, Position Known, Guid Register = default);
+internal sealed record Proposal(Change Change, TimeSpan Remaining, bool TakeOver, Position Known, Guid Register = default);
 
 /// <summary>A proposer's answer to a <see cref="Proposal"/>.</summary>
 /// <param name="Id">The identity of the change. Its session names the node that receives the answer.</param>

@@ -7,7 +7,7 @@ internal sealed class ProposalFormat(ValueFormat values)
 {
     private const int ChangeField = 1;
     private const int RemainingField = 2;
-    private const int InsistField = 3;
+    private const int TakeOverField = 3;
     private const int KnownField = 4;
     private const int RegisterField = 5;
 
@@ -32,8 +32,8 @@ internal sealed class ProposalFormat(ValueFormat values)
     {
         Change? change = null;
         ulong remaining = 0;
-        var insist = false;
-        var known = Position.Nowhere;
+        var takeOver = false;
+        var known = Position.None;
         Guid register = default;
         var good = true;
         var reader = new WireReader(bytes);
@@ -47,8 +47,8 @@ internal sealed class ProposalFormat(ValueFormat values)
                 case RemainingField:
                     reader.Read(ref remaining);
                     break;
-                case InsistField:
-                    reader.Read(ref insist);
+                case TakeOverField:
+                    reader.Read(ref takeOver);
                     break;
                 case KnownField:
                     good = AgreementFields.TryReadPosition(reader.Bytes, out known);
@@ -60,7 +60,7 @@ internal sealed class ProposalFormat(ValueFormat values)
         }
 
         good &= !reader.Malformed && change is not null && remaining <= long.MaxValue;
-        proposal = good ? new Proposal(change!, new TimeSpan((long)remaining), insist, known, register) : null!;
+        proposal = good ? new Proposal(change!, new TimeSpan((long)remaining), takeOver, known, register) : null!;
         return good;
     }
 
@@ -101,7 +101,7 @@ internal sealed class ProposalFormat(ValueFormat values)
             }
         }
 
-        good &= !reader.Malformed && verdict is >= (ulong)Verdict.Decided and <= (ulong)Verdict.Unfounded;
+        good &= !reader.Malformed && verdict is >= (ulong)Verdict.Decided and <= (ulong)Verdict.NoRegister;
         answer = good ? new ProposalAnswer(new ChangeId(session, sequence), (Verdict)verdict, result.ToArray(), leader, delta, ballot) : null!;
         return good;
     }
@@ -110,7 +110,7 @@ internal sealed class ProposalFormat(ValueFormat values)
     {
         ChangeFormat.Write(ref writer, ChangeField, proposal.Change);
         writer.Number(RemainingField, (ulong)proposal.Remaining.Ticks);
-        writer.Flag(InsistField, proposal.Insist);
+        writer.Flag(TakeOverField, proposal.TakeOver);
         AgreementFields.Write(ref writer, KnownField, proposal.Known);
         if (proposal.Register != Guid.Empty)
         {

@@ -7,7 +7,7 @@ internal sealed record RegisterCopyRequest(bool WantsValue) : AcceptorRequest;
 /// <summary>A member's copy of a register.</summary>
 /// <param name="Register">The epoch of the copy. The default value if the member has no copy.</param>
 /// <param name="Accepted">The ballot in which the copy was accepted or chosen. None for the first value of an epoch.</param>
-/// <param name="Position">The position of the copy. <see cref="Position.Nowhere"/> if the member has no copy.</param>
+/// <param name="Position">The position of the copy. <see cref="Position.None"/> if the member has no copy.</param>
 /// <param name="Height">The greatest height (version number) of the state that the member has ever seen. See <see cref="IRegisterState.Height"/>.</param>
 /// <param name="Age">The time since the member got the copy, or since its restart.</param>
 /// <param name="Configuration">The latest list of voters that the member knows.</param>

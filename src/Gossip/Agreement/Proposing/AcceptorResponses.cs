@@ -10,7 +10,7 @@ internal sealed class AcceptorResponses
     /// How long an acceptor still counts as silent after the last request to it, as a multiple of the silence timeout. The limit is needed because the
     /// silence may be just one lost reply.
     /// </summary>
-    private const int Memory = 3;
+    private const int SilenceExpiryFactor = 3;
 
     private readonly Dictionary<AcceptorId, (long Since, long Last)> _unanswered = [];
 
@@ -24,7 +24,7 @@ internal sealed class AcceptorResponses
     /// <summary>
     /// Forgets the acceptors that do not match the predicate. Otherwise, the entry of a non-voter whose node left or died would stay forever.
     /// </summary>
-    public void Keep(Func<AcceptorId, bool> isKept)
+    public void RetainWhere(Func<AcceptorId, bool> isKept)
     {
         foreach (var acceptor in _unanswered.Keys)
         {
@@ -36,14 +36,14 @@ internal sealed class AcceptorResponses
     }
 
     /// <summary>Whether the acceptor has not answered for the given time.</summary>
-    public bool IsSilent(AcceptorId acceptor, long now, TimeSpan patience)
+    public bool IsSilent(AcceptorId acceptor, long now, TimeSpan timeout)
     {
-        if (!_unanswered.TryGetValue(acceptor, out var asked) || now - asked.Since < patience.Ticks)
+        if (!_unanswered.TryGetValue(acceptor, out var unanswered) || now - unanswered.Since < timeout.Ticks)
         {
             return false;
         }
 
-        if (now - asked.Last < Memory * patience.Ticks)
+        if (now - unanswered.Last < SilenceExpiryFactor * timeout.Ticks)
         {
             return true;
         }

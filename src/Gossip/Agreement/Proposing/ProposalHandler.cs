@@ -12,14 +12,14 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     /// </summary>
     private const int MaxDeltaCopies = 4;
 
-    private readonly Dictionary<long, Proposal> _open = [];
+    private readonly Dictionary<long, Proposal> _pending = [];
     private readonly Dictionary<(NodeInstance Client, Position Known), int> _deltaCopies = [];
     private Ballot _answeredRound;
     private long _bytes;
     private long _lastTicket;
 
     /// <summary>The number of changes that are waiting for an answer.</summary>
-    public int Waiting => _open.Count;
+    public int WaitingCount => _pending.Count;
 
     /// <summary>
     /// Submits a change to the proposer and returns null. Returns a refusal instead if the pending changes are too large, or the change is for a different
@@ -34,17 +34,17 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
 
         // A mistaken manual recovery can leave two registers. If this register decided a change for a client of the other one, the change would appear to
         // succeed, but be missing from the client's register.
-        if (proposal.Register != Guid.Empty && proposer.Configuration is not null && proposal.Register != proposer.Register.Register)
+        if (proposal.Register != Guid.Empty && proposer.Configuration is not null && proposal.Register != proposer.Register.Id)
         {
             return new ProposalAnswer(proposal.Change.Id, Verdict.NotLeader);
         }
 
         // Cap the deadline: a change that is still pending when its session's results expire could be applied twice.
-        var most = timing.SessionRetention.Ticks / 2;
+        var maxTicks = timing.SessionRetention.Ticks / 2;
         var ticket = ++_lastTicket;
-        _open.Add(ticket, proposal);
+        _pending.Add(ticket, proposal);
         _bytes += proposal.Change.Body.Length;
-        proposer.Submit(now, ticket, proposal.Change, now + Math.Min(proposal.Remaining.Ticks, most), proposal.Insist);
+        proposer.Submit(now, ticket, proposal.Change, now + Math.Min(proposal.Remaining.Ticks, maxTicks), proposal.TakeOver);
         return null;
     }
 
@@ -52,19 +52,19 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     /// Creates the answer to a finished change. Call this before the next call to the proposer. Otherwise the proposer's history may have moved on, and the
     /// answer may need the whole value instead of a few batches.
     /// </summary>
-    public ProposalAnswer Answer(ProposalOutcome settled)
+    public ProposalAnswer CreateAnswer(ProposalOutcome outcome)
     {
-        if (!_open.Remove(settled.Ticket, out var proposal))
+        if (!_pending.Remove(outcome.Ticket, out var proposal))
         {
-            throw new InvalidOperationException($"Ticket {settled.Ticket} was already answered, or does not exist.");
+            throw new InvalidOperationException($"Ticket {outcome.Ticket} was already answered, or does not exist.");
         }
 
         _bytes -= proposal.Change.Body.Length;
-        var delta = settled is { Verdict: Verdict.Decided, Value: { } value } && (proposal.Change.Body.IsEmpty || TryCountDelta(proposal, settled.Ballot))
+        var delta = outcome is { Verdict: Verdict.Decided, Value: { } value } && (proposal.Change.Body.IsEmpty || TryCountDelta(proposal, outcome.Ballot))
             ? proposer.DeltaSince(proposal.Known, value)
             : null;
         delta = delta?.Full is null || proposal.Change.Body.IsEmpty ? delta : null; // the whole value is sent only for a read
-        return new ProposalAnswer(proposal.Change.Id, settled.Verdict, settled.Result, settled.Leader, delta, delta is null ? Ballot.None : settled.Ballot);
+        return new ProposalAnswer(proposal.Change.Id, outcome.Verdict, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot);
     }
 
     private bool TryCountDelta(Proposal proposal, Ballot round)

@@ -9,31 +9,31 @@ namespace Gossip.Agreement;
 internal sealed partial class Proposer
 {
     private readonly HashSet<AcceptorId> _staged = [];
-    private ImmutableArray<AcceptorId> _target = [];
-    private (RegisterId Register, Configuration Configuration)? _behind;
+    private ImmutableArray<AcceptorId> _nextVoters = [];
+    private (RegisterId Register, Configuration Configuration)? _earlierEpoch;
     private Guid _bootstrapList;
-    private RegisterId _opened;
+    private RegisterId _openedEpoch;
     private ulong _stageTag;
     private long _stageDeadline = long.MaxValue;
-    private long _stageAgainAt = long.MaxValue;
+    private long _stageResendAt = long.MaxValue;
 
-    public bool IsReconfiguring => !_target.IsEmpty;
+    public bool IsReconfiguring => !_nextVoters.IsEmpty;
 
     /// <summary>The voters of the next epoch. Empty when no change is planned.</summary>
-    public ImmutableArray<AcceptorId> Target => _target;
+    public ImmutableArray<AcceptorId> NextVoters => _nextVoters;
 
     /// <summary>
     /// Whether the epoch can be sealed: all new acceptors have the value, and a majority of the next voters is present. When the register is being created,
     /// its value is empty, so only the majority is required.
     /// </summary>
-    private bool IsSealDue => !_target.IsEmpty
-        && (!_newLineage.IsNone || _target.All(voter => _staged.Contains(voter) || _configuration!.Contains(voter)))
-        && _target.Count(_staged.Contains) > _target.Length / 2;
+    private bool IsSealDue => !_nextVoters.IsEmpty
+        && (!_newLineage.IsNone || _nextVoters.All(voter => _staged.Contains(voter) || _configuration!.Contains(voter)))
+        && _nextVoters.Count(_staged.Contains) > _nextVoters.Length / 2;
 
-    private bool IsSealing => _phase == Phase.Installing || (_phase == Phase.Accepting && _proposed?.Next is not null);
+    private bool IsSealing => _phase == Phase.Installing || (_phase == Phase.Accepting && _proposed?.NextConfiguration is not null);
 
     /// <summary>The chosen value with which the next epoch is being opened, or null.</summary>
-    public RegisterValue? Opening => _phase == Phase.Installing ? _value!.Open() : null;
+    public RegisterValue? OpeningValue => _phase == Phase.Installing ? _value!.OpenNextEpoch() : null;
 
     /// <summary>
     /// Starts a change of the voters, replacing any earlier change that has not reached the seal step. Returns false if this proposer is not the coordinator,
@@ -42,12 +42,12 @@ internal sealed partial class Proposer
     public bool TryReconfigure(long now, ImmutableArray<AcceptorId> voters)
     {
         _now = now;
-        if (_phase is not (Phase.Leading or Phase.Accepting) || IsSealing || _target.AsSpan().SequenceEqual(voters.AsSpan()) || _chosen is null || voters.IsEmpty || voters.Length > Configuration.MaxAcceptors)
+        if (_phase is not (Phase.Leading or Phase.Accepting) || IsSealing || _nextVoters.AsSpan().SequenceEqual(voters.AsSpan()) || _chosen is null || voters.IsEmpty || voters.Length > Configuration.MaxAcceptors)
         {
             return false;
         }
 
-        _target = voters;
+        _nextVoters = voters;
         _stageTag = ++_lastTag;
         _stageDeadline = now + timing.StageTimeout.Ticks;
         _staged.Clear();
@@ -58,13 +58,13 @@ internal sealed partial class Proposer
     /// <summary>Sends or resends the value to the new acceptors that have not answered. A node that just joined may miss the first request.</summary>
     private void SendStage()
     {
-        _stageAgainAt = _now + timing.StageResend.Ticks;
+        _stageResendAt = _now + timing.StageResendInterval.Ticks;
         if (_phase is not (Phase.Leading or Phase.Accepting) || IsSealing || _chosen is not { } chosen)
         {
             return;
         }
 
-        foreach (var voter in _target.Where(voter => !_staged.Contains(voter)))
+        foreach (var voter in _nextVoters.Where(voter => !_staged.Contains(voter)))
         {
             // A voter of this epoch already has the value. It is only asked whether it is present.
             AcceptorRequest request = _configuration!.Contains(voter) ? new Query(chosen.Value.Position, WantsDelta: false) : new Stage(chosen.Ballot, chosen.Value);
@@ -78,14 +78,14 @@ internal sealed partial class Proposer
     {
         if (_register.Epoch > 0 && !IsSealing)
         {
-            _target = [];
+            _nextVoters = [];
             EndStaging();
         }
     }
 
     private void OnStaged(AcceptorId from)
     {
-        if (_target.Contains(from))
+        if (_nextVoters.Contains(from))
         {
             _staged.Add(from);
             if (IsSealDue)
@@ -102,15 +102,15 @@ internal sealed partial class Proposer
     {
         if (IsReconfiguring && succeeded is { } result)
         {
-            outbox.Reconfigured.Add((_target, result));
+            outbox.Reconfigured.Add((_nextVoters, result));
         }
 
-        _target = [];
+        _nextVoters = [];
         (_newLineage, _successorContent, _storesNeeded) = (default, null, 0);
         EndStaging();
     }
 
-    private void EndStaging() => (_stageDeadline, _stageAgainAt) = (long.MaxValue, long.MaxValue);
+    private void EndStaging() => (_stageDeadline, _stageResendAt) = (long.MaxValue, long.MaxValue);
 
     /// <summary>
     /// Handles a voter that has not been installed in this epoch. The install request may carry any value of the epoch: the first value, or a later one
@@ -132,9 +132,9 @@ internal sealed partial class Proposer
             var (accepted, value) = _promises.First().Value;
             Send(absent.To, new Install(accepted, value));
         }
-        else if (IsEarlier(absent.Register) && absent.Configuration is { } earlier && !(earlier.Epoch < _behind?.Configuration.Epoch))
+        else if (IsEarlier(absent.Register) && absent.Configuration is { } earlier && !(earlier.Epoch < _earlierEpoch?.Configuration.Epoch))
         {
-            _behind = (absent.Register, earlier);
+            _earlierEpoch = (absent.Register, earlier);
         }
     }
 
@@ -144,20 +144,20 @@ internal sealed partial class Proposer
     /// </summary>
     private void OnMoved(Moved moved)
     {
-        var isEntitled = _register.Epoch == 0
+        var isTrusted = _register.Epoch == 0
             ? moved.Tag == _tag
-            : moved.Register.Register == _register.Register
+            : moved.Register.Id == _register.Id
                 && (_configuration!.HasVoterOn(moved.From.Node)
-                    || _target.Any(voter => voter.Node == moved.From.Node)
-                    || (_phase == Phase.Installing && _value!.Next!.HasVoterOn(moved.From.Node)));
-        if (isEntitled)
+                    || _nextVoters.Any(voter => voter.Node == moved.From.Node)
+                    || (_phase == Phase.Installing && _value!.NextConfiguration!.HasVoterOn(moved.From.Node)));
+        if (isTrusted)
         {
             Follow(_now, moved.Register, moved.Configuration, null);
         }
     }
 
     private bool IsEarlier(RegisterId register) =>
-        (register.Register == _register.Register && register.Epoch < _register.Epoch) || (register.Epoch == 0 && register.Register == _bootstrapList);
+        (register.Id == _register.Id && register.Epoch < _register.Epoch) || (register.Epoch == 0 && register.Id == _bootstrapList);
 
     /// <summary>
     /// Returns to an earlier, sealed epoch in order to open the next one again. This is needed if the sealing proposer died before it had installed enough
@@ -165,8 +165,8 @@ internal sealed partial class Proposer
     /// </summary>
     private void ReturnToSealedEpoch()
     {
-        (_register, _configuration) = _behind!.Value;
-        _behind = null;
+        (_register, _configuration) = _earlierEpoch!.Value;
+        _earlierEpoch = null;
         _chosen = null;
         _held.Clear();
         BeginPrepare();
@@ -175,19 +175,19 @@ internal sealed partial class Proposer
     private void BeginInstall()
     {
         Enter(Phase.Installing);
-        _votes.Begin(_value!.Next!);
+        _votes.Begin(_value!.NextConfiguration!);
         SendInstall(_votes.Missing);
     }
 
     private void SendInstall(IEnumerable<AcceptorId> acceptors)
     {
-        var opening = _value!.Open();
+        var opening = _value!.OpenNextEpoch();
         foreach (var acceptor in acceptors)
         {
-            outbox.Requests.Add(new Install(Ballot.None, opening) { Register = opening.Id(default), To = acceptor, Tag = _tag });
+            outbox.Requests.Add(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = acceptor, Tag = _tag });
         }
 
-        _resendAt = _now + timing.Resend.Ticks;
+        _resendAt = _now + timing.ResendInterval.Ticks;
     }
 
     private void OnInstalled(AcceptorId from)
@@ -199,12 +199,12 @@ internal sealed partial class Proposer
         }
 
         // The outgoing voters are notified last. Until the next epoch is open, they may be needed to open it again.
-        SendInstall(_configuration!.Acceptors.Where(acceptor => _register.Epoch > 0 && !_value!.Next!.Contains(acceptor)));
-        var opening = _value!.Open();
-        EndReconfiguration(succeeded: opening.Configuration.Equals(Configuration.Of(opening.Configuration.Epoch, _target)) ? true : null);
+        SendInstall(_configuration!.Acceptors.Where(acceptor => _register.Epoch > 0 && !_value!.NextConfiguration!.Contains(acceptor)));
+        var opening = _value!.OpenNextEpoch();
+        EndReconfiguration(succeeded: opening.Configuration.Equals(Configuration.Of(opening.Configuration.Epoch, _nextVoters)) ? true : null);
         StopProposing();
-        _opened = opening.Id(default);
-        Follow(_now, _opened, opening.Configuration, opening);
+        _openedEpoch = opening.GetRegisterId(default);
+        Follow(_now, _openedEpoch, opening.Configuration, opening);
         if (_phase == Phase.Idle)
         {
             BeginPrepare(); // stay the coordinator in the new epoch

@@ -37,7 +37,7 @@ internal sealed partial class Proposer
     /// </summary>
     private void HandleRejection()
     {
-        if (!_votes.IsOpposed)
+        if (!_votes.HasRejections)
         {
             return;
         }

@@ -37,7 +37,7 @@ internal sealed partial class Proposer
             StopProposing(); // too few acceptors have promised, so prepare again
         }
 
-        (_newLineage, _target, _successorContent, _storesNeeded) = (lineage, voters, content, needed);
+        (_newLineage, _nextVoters, _successorContent, _storesNeeded) = (lineage, voters, content, needed);
         _staged.Clear();
         _stageTag = ++_lastTag;
         _stageDeadline = now + timing.StageTimeout.Ticks;
@@ -50,12 +50,12 @@ internal sealed partial class Proposer
     /// </summary>
     private void StageFirstVoters()
     {
-        foreach (var voter in _target.Where(voter => !_staged.Contains(voter)))
+        foreach (var voter in _nextVoters.Where(voter => !_staged.Contains(voter)))
         {
             outbox.Requests.Add(new Stage(Ballot.None, _value!) { Register = _register, To = voter, Tag = _stageTag });
         }
 
-        _resendAt = _now + timing.Resend.Ticks;
+        _resendAt = _now + timing.ResendInterval.Ticks;
     }
 
     private void BeginRound()
@@ -73,8 +73,8 @@ internal sealed partial class Proposer
         }
 
         // A sealed value (the last of its epoch) must be chosen before the next epoch opens. Its proposer may have failed before that, so propose it again.
-        var mustConfirm = before.Next is not null;
-        var maintenanceChange = mustConfirm || before.Lineage.IsNone ? default : maintenance?.Due(_now, before.State) ?? default;
+        var mustConfirm = before.NextConfiguration is not null;
+        var maintenanceChange = mustConfirm || before.Lineage.IsNone ? default : maintenance?.GetDueChange(_now, before.State) ?? default;
         if (_waiting.Count == 0 && !IsSealDue && !mustConfirm && maintenanceChange.IsEmpty)
         {
             return;
@@ -94,7 +94,7 @@ internal sealed partial class Proposer
         else if (!mustConfirm && _successorContent is { } content)
         {
             evaluation.Inherit(content.Sessions);
-            var change = content.Change(_newLineage);
+            var change = content.CreateChange(_newLineage);
             if (!change.Body.IsEmpty && evaluation.Run(change, out _) != ChangeOutcome.Applied)
             {
                 EndReconfiguration(succeeded: false); // it is better to fail than to create an empty successor
@@ -104,7 +104,7 @@ internal sealed partial class Proposer
 
         var (batch, after) = mustConfirm
             ? (Batch.Identity, before)
-            : evaluation.Finish(before.Lineage.IsNone ? _newLineage : default, _sessions.Expired(before, _now), IsSealDue ? _target : []);
+            : evaluation.Finish(before.Lineage.IsNone ? _newLineage : default, _sessions.CollectExpired(before, _now), IsSealDue ? _nextVoters : []);
         _history.Add(new ValueDelta(before.Position, [batch], null, after.Position));
         _proposed = after;
         _nextBallot = new Ballot(++_highestRound, self); // above all known promises, so an acceptor that rejected _ballot can vote in the next round
@@ -116,7 +116,7 @@ internal sealed partial class Proposer
         }
 
         SendAccept(_votes.Missing);
-        _resendAt = _now + timing.Resend.Ticks;
+        _resendAt = _now + timing.ResendInterval.Ticks;
     }
 
     private void Evaluate(Evaluation evaluation)
@@ -130,13 +130,13 @@ internal sealed partial class Proposer
             submission.Result = result;
             submission.Verdict = outcome switch
             {
-                ChangeOutcome.Void => Verdict.Void,
+                ChangeOutcome.Stale => Verdict.Stale,
                 ChangeOutcome.TooMany => Verdict.Busy,
                 _ => Verdict.Decided,
             };
             if (outcome == ChangeOutcome.Applied)
             {
-                _sessions.Used(submission.Change.Id.Session, _now);
+                _sessions.MarkUsed(submission.Change.Id.Session, _now);
             }
 
             // Changes without effect also wait for the round, which proves that their result is based on the latest value.
@@ -198,7 +198,7 @@ internal sealed partial class Proposer
         _backoff = timing.BackoffMin;
         _round.Clear();
         _resendAt = long.MaxValue;
-        if (_value.Next is not null)
+        if (_value.NextConfiguration is not null)
         {
             BeginInstall();
         }

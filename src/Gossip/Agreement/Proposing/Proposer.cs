@@ -65,7 +65,7 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
 
     public bool IsLeading => _phase is Phase.Leading or Phase.Accepting or Phase.Installing;
 
-    public int Waiting => _waiting.Count + _round.Count;
+    public int WaitingCount => _waiting.Count + _round.Count;
 
     /// <summary>The presumed coordinator: the proposer that this node most recently saw active.</summary>
     public NodeInstance Leader => _leader;
@@ -77,15 +77,15 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
     public AcceptorResponses Responses { get; } = new();
 
     /// <summary>Whether there is work that needs the acceptors' promises: queued changes, or a change of the voters.</summary>
-    private bool IsWanted => _waiting.Count > 0 || IsReconfiguring;
+    private bool HasPendingWork => _waiting.Count > 0 || IsReconfiguring;
 
     public long NextDeadline
     {
         get
         {
-            var next = Math.Min(Math.Min(_resendAt, _expireAt), Math.Min(_stageDeadline, _stageAgainAt));
+            var next = Math.Min(Math.Min(_resendAt, _expireAt), Math.Min(_stageDeadline, _stageResendAt));
             next = IsLeading && maintenance is not null ? Math.Min(next, maintenance.NextDeadline) : next;
-            return _phase == Phase.Idle && IsWanted ? Math.Min(next, Math.Max(_notBefore, _now)) : next;
+            return _phase == Phase.Idle && HasPendingWork ? Math.Min(next, Math.Max(_notBefore, _now)) : next;
         }
     }
 
@@ -97,18 +97,18 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
     public void Follow(long now, RegisterId register, Configuration configuration, RegisterValue? opening)
     {
         _now = now;
-        if (_configuration is not null && register.Register == _register.Register && register.Epoch <= _register.Epoch)
+        if (_configuration is not null && register.Id == _register.Id && register.Epoch <= _register.Epoch)
         {
             return;
         }
 
-        if (_phase == Phase.Installing && register == _value!.Open().Id(default))
+        if (_phase == Phase.Installing && register == _value!.OpenNextEpoch().GetRegisterId(default))
         {
             return; // this proposer is opening the epoch itself, and continues once a majority has entered it
         }
 
         Requeue();
-        if (_register.Epoch > 0 && register.Register != _register.Register)
+        if (_register.Epoch > 0 && register.Id != _register.Id)
         {
             RedirectClients(default); // the clients of the queued changes may still be using the previous register
         }
@@ -116,13 +116,13 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
         (_register, _configuration) = (register, configuration);
         if (register.Epoch == 0)
         {
-            _bootstrapList = register.Register;
+            _bootstrapList = register.Id;
         }
 
         _chosen = opening is null ? null : (opening, Ballot.None);
         _value = opening ?? _value;
         _held.Clear();
-        _behind = null;
+        _earlierEpoch = null;
         EndReconfiguration(succeeded: null);
         StopProposing();
         Advance();
@@ -133,19 +133,19 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
     /// <param name="ticket">The number of this request in <see cref="ProposerOutbox.Outcomes"/>.</param>
     /// <param name="change">The change.</param>
     /// <param name="deadline">The time at which to stop trying.</param>
-    /// <param name="insist">Whether to take over even if another proposer seems active, because that proposer did not answer the client.</param>
-    public void Submit(long now, long ticket, Change change, long deadline, bool insist)
+    /// <param name="takeOver">Whether to take over even if another proposer seems active, because that proposer did not answer the client.</param>
+    public void Submit(long now, long ticket, Change change, long deadline, bool takeOver)
     {
         _now = now;
         if (_configuration is null)
         {
-            Complete(ticket, Verdict.Unfounded);
+            Complete(ticket, Verdict.NoRegister);
         }
-        else if (Waiting >= MaxWaiting)
+        else if (WaitingCount >= MaxWaiting)
         {
             Complete(ticket, Verdict.Busy);
         }
-        else if (_phase == Phase.Idle && !insist && _leader != self && _leaderSeenAt + timing.LeaderTimeout.Ticks > now)
+        else if (_phase == Phase.Idle && !takeOver && _leader != self && _leaderSeenAt + timing.LeaderTimeout.Ticks > now)
         {
             outbox.Outcomes.Add(new ProposalOutcome(ticket, Verdict.NotLeader, Leader: _leader));
         }
@@ -153,7 +153,7 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
         {
             _waiting.Enqueue(new Submission(ticket, change, deadline));
             _expireAt = Math.Min(_expireAt, deadline);
-            maintenance?.Receive(now, change);
+            maintenance?.OnChangeReceived(now, change);
             Advance();
         }
     }
@@ -178,7 +178,7 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
     {
         _now = now;
         Responses.OnRequest(acceptor, now);
-        outbox.Requests.Add(new Query(_value?.Position ?? Position.Nowhere, WantsDelta: false) { Register = _register, To = acceptor });
+        outbox.Requests.Add(new Query(_value?.Position ?? Position.None, WantsDelta: false) { Register = _register, To = acceptor });
     }
 
     public void OnReply(long now, AcceptorReply reply)
@@ -247,7 +247,7 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
             EndReconfiguration(succeeded: false);
         }
 
-        if (now >= _stageAgainAt)
+        if (now >= _stageResendAt)
         {
             SendStage();
         }
@@ -263,7 +263,7 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
 
     private void Advance()
     {
-        if (_phase == Phase.Idle && IsWanted && _now >= _notBefore)
+        if (_phase == Phase.Idle && HasPendingWork && _now >= _notBefore)
         {
             BeginPrepare();
         }
@@ -288,10 +288,10 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
     {
         foreach (var acceptor in acceptors)
         {
-            Send(acceptor, new Prepare(_ballot, _value?.Position ?? Position.Nowhere));
+            Send(acceptor, new Prepare(_ballot, _value?.Position ?? Position.None));
         }
 
-        _resendAt = _now + timing.Resend.Ticks;
+        _resendAt = _now + timing.ResendInterval.Ticks;
     }
 
     private void OnPromise(Promise promise)
@@ -301,9 +301,9 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
             return;
         }
 
-        if (promise.Delta.From(_value) is not { } value)
+        if (promise.Delta.ApplyTo(_value) is not { } value)
         {
-            Send(promise.From, new Prepare(_ballot, Position.Nowhere)); // requests the whole value
+            Send(promise.From, new Prepare(_ballot, Position.None)); // requests the whole value
             return;
         }
 
@@ -329,9 +329,9 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
         _sessions.Begin(_now);
 
         // Restart the maintenance timers, unless this proposer opened the epoch itself and no round has run in it since.
-        if (highest != Ballot.None || _register != _opened)
+        if (highest != Ballot.None || _register != _openedEpoch)
         {
-            maintenance?.Begin(_now);
+            maintenance?.OnBecameCoordinator(_now);
         }
 
         _phase = Phase.Leading;
@@ -343,14 +343,14 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
     {
         switch (_phase)
         {
-            case Phase.Preparing when !IsWanted:
+            case Phase.Preparing when !HasPendingWork:
             case Phase.Accepting when _waiting.Count + _round.Count == 0 && !IsReconfiguring && maintenance is null:
                 StopProposing(); // nothing is pending; the next change prepares again, and completes any unfinished round
                 break;
-            case Phase.Preparing or Phase.Accepting when _votes.IsOpposed:
+            case Phase.Preparing or Phase.Accepting when _votes.HasRejections:
                 StepDown(); // the other acceptors may be down, so only a higher ballot helps
                 break;
-            case Phase.Preparing when _promises.Count == 0 && _behind is not null:
+            case Phase.Preparing when _promises.Count == 0 && _earlierEpoch is not null:
                 ReturnToSealedEpoch();
                 break;
             case Phase.Preparing:
@@ -358,7 +358,7 @@ internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing,
                 break;
             case Phase.Accepting:
                 SendAccept(_votes.Missing);
-                _resendAt = _now + timing.Resend.Ticks;
+                _resendAt = _now + timing.ResendInterval.Ticks;
                 break;
             case Phase.Installing:
                 SendInstall(_votes.Missing);

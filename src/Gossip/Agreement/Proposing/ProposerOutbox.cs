@@ -46,7 +46,7 @@ internal enum Verdict
     Decided = 1,
 
     /// <summary>The client has already abandoned the change.</summary>
-    Void = 2,
+    Stale = 2,
 
     /// <summary>The change was refused, and can be retried. This client, or all clients together, have too many outstanding changes.</summary>
     Busy = 3,
@@ -60,5 +60,5 @@ internal enum Verdict
     TimedOut = 5,
 
     /// <summary>The proposer does not know a register yet.</summary>
-    Unfounded = 6,
+    NoRegister = 6,
 }

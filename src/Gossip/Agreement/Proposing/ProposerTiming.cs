@@ -7,7 +7,7 @@ internal sealed record ProposerTiming
     /// The time after which an unanswered request to an acceptor is resent. It is many times longer than a round trip including a disk flush, so that an
     /// acceptor with a slow disk is not asked twice.
     /// </summary>
-    public TimeSpan Resend { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan ResendInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// The initial upper limit of the backoff after a lost ballot. The limit doubles with each further loss. The backoff is a random time below the limit, so
@@ -24,8 +24,8 @@ internal sealed record ProposerTiming
     /// <summary>How long new voters have to acknowledge the register's value. After that, the change of the voters fails.</summary>
     public TimeSpan StageTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time after which the value is resent to a new voter. It is longer than <see cref="Resend"/>, because the value can be large.</summary>
-    public TimeSpan StageResend { get; init; } = TimeSpan.FromSeconds(1);
+    /// <summary>The time after which the value is resent to a new voter. It is longer than <see cref="ResendInterval"/>, because the value can be large.</summary>
+    public TimeSpan StageResendInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the results of an idle client session are kept to answer retries. It is twice the longest timeout of a change.</summary>
     public TimeSpan SessionRetention { get; init; } = TimeSpan.FromMinutes(4);

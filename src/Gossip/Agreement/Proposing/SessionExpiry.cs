@@ -10,7 +10,7 @@ namespace Gossip.Agreement;
 internal sealed class SessionExpiry(TimeSpan retention)
 {
     /// <summary>The number of checks within the retention time.</summary>
-    private const int Checks = 8;
+    private const int ChecksPerRetention = 8;
 
     private readonly Dictionary<NodeInstance, long> _lastUsed = [];
     private long _nextCheck;
@@ -19,20 +19,20 @@ internal sealed class SessionExpiry(TimeSpan retention)
     public void Begin(long now)
     {
         _lastUsed.Clear();
-        _nextCheck = now + (retention.Ticks / Checks);
+        _nextCheck = now + (retention.Ticks / ChecksPerRetention);
     }
 
-    public void Used(NodeInstance session, long now) => _lastUsed[session] = now;
+    public void MarkUsed(NodeInstance session, long now) => _lastUsed[session] = now;
 
     /// <summary>Gets the sessions of the value that can be removed.</summary>
-    public ImmutableArray<NodeInstance> Expired(RegisterValue value, long now)
+    public ImmutableArray<NodeInstance> CollectExpired(RegisterValue value, long now)
     {
         if (now < _nextCheck)
         {
             return [];
         }
 
-        _nextCheck = now + (retention.Ticks / Checks);
+        _nextCheck = now + (retention.Ticks / ChecksPerRetention);
         var expired = ImmutableArray.CreateBuilder<NodeInstance>();
         foreach (var (session, _) in value.Sessions.All)
         {

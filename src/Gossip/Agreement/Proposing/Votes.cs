@@ -14,7 +14,7 @@ internal sealed class Votes
     public bool IsLost => _configuration.Acceptors.Length - _against.Count < _needed;
 
     /// <summary>Whether any acceptor has refused. That acceptor will never agree to this ballot.</summary>
-    public bool IsOpposed => _against.Count > 0;
+    public bool HasRejections => _against.Count > 0;
 
     /// <summary>The acceptors that have neither agreed nor refused yet.</summary>
     public IEnumerable<AcceptorId> Missing => _configuration.Acceptors.Where(acceptor => !_for.Contains(acceptor) && !_against.Contains(acceptor));

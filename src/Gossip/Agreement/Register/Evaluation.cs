@@ -8,11 +8,11 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class Evaluation(RegisterValue start)
 {
-    private readonly ImmutableArray<Change>.Builder _winners = ImmutableArray.CreateBuilder<Change>();
+    private readonly ImmutableArray<Change>.Builder _appliedChanges = ImmutableArray.CreateBuilder<Change>();
     private IRegisterState _state = start.State;
     private Sessions _sessions = start.Sessions;
     private Sessions? _inherited;
-    private ReadOnlyMemory<byte> _upkeep;
+    private ReadOnlyMemory<byte> _maintenanceChange;
 
     /// <summary>Copies the stored results of a lost register into the first batch of its successor, the register that replaces it.</summary>
     /// <remarks>
@@ -32,14 +32,14 @@ internal sealed class Evaluation(RegisterValue start)
     {
         var after = _state.Apply(maintenanceChange.Span, out _);
         var isChanged = !ReferenceEquals(after, _state);
-        (_state, _upkeep) = (after, isChanged ? maintenanceChange : default);
+        (_state, _maintenanceChange) = (after, isChanged ? maintenanceChange : default);
         return isChanged;
     }
 
     /// <summary>Runs one change.</summary>
     public ChangeOutcome Run(Change change, out ReadOnlyMemory<byte> result)
     {
-        if (start.Next is not null)
+        if (start.NextConfiguration is not null)
         {
             result = default;
             return ChangeOutcome.Sealed;
@@ -47,10 +47,10 @@ internal sealed class Evaluation(RegisterValue start)
 
         switch (_sessions.FindResult(change, out result))
         {
-            case KnownResult.Result:
+            case KnownResult.Found:
                 return ChangeOutcome.Done;
-            case KnownResult.Void:
-                return ChangeOutcome.Void;
+            case KnownResult.Stale:
+                return ChangeOutcome.Stale;
             case KnownResult.TooMany:
                 return ChangeOutcome.TooMany;
         }
@@ -66,28 +66,28 @@ internal sealed class Evaluation(RegisterValue start)
             return ChangeOutcome.Done;
         }
 
-        if (!_sessions.TryRemember(change, result, out var sessions))
+        if (!_sessions.TryAddResult(change, result, out var sessions))
         {
             result = default;
             return ChangeOutcome.TooMany;
         }
 
         (_state, _sessions) = (after, sessions);
-        _winners.Add(change);
+        _appliedChanges.Add(change);
         return ChangeOutcome.Applied;
     }
 
     /// <summary>Builds a batch from the applied changes and the other effects of the round. Returns the batch and the resulting value.</summary>
     public (Batch Batch, RegisterValue Value) Finish(Lineage newLineage, ImmutableArray<NodeInstance> expired, ImmutableArray<AcceptorId> seal)
     {
-        var batch = new Batch { NewLineage = newLineage, Inherited = _inherited, Maintenance = _upkeep, Changes = _winners.ToImmutable(), Expired = expired, Seal = seal };
+        var batch = new Batch { NewLineage = newLineage, Inherited = _inherited, Maintenance = _maintenanceChange, Changes = _appliedChanges.ToImmutable(), Expired = expired, Seal = seal };
         if (batch.IsIdentity)
         {
             return (Batch.Identity, start);
         }
 
         _sessions = _inherited ?? _sessions;
-        Forget(expired);
+        RemoveSessions(expired);
         return (batch, Value(batch));
     }
 
@@ -99,7 +99,7 @@ internal sealed class Evaluation(RegisterValue start)
             return true;
         }
 
-        if (start.Next is not null || (!batch.NewLineage.IsNone && !start.Lineage.IsNone) || (batch.Inherited is not null && batch.NewLineage.IsNone) || batch.Seal.Length > Configuration.MaxAcceptors)
+        if (start.NextConfiguration is not null || (!batch.NewLineage.IsNone && !start.Lineage.IsNone) || (batch.Inherited is not null && batch.NewLineage.IsNone) || batch.Seal.Length > Configuration.MaxAcceptors)
         {
             return false;
         }
@@ -118,7 +118,7 @@ internal sealed class Evaluation(RegisterValue start)
         }
 
         _sessions = batch.Inherited ?? _sessions;
-        Forget(batch.Expired);
+        RemoveSessions(batch.Expired);
         return true;
     }
 
@@ -127,18 +127,18 @@ internal sealed class Evaluation(RegisterValue start)
     {
         Lineage = batch.NewLineage.IsNone ? start.Lineage : batch.NewLineage,
         Configuration = start.Configuration,
-        Next = batch.Seal.IsEmpty ? null : Configuration.Of(start.Configuration.Epoch + 1, batch.Seal),
+        NextConfiguration = batch.Seal.IsEmpty ? null : Configuration.Of(start.Configuration.Epoch + 1, batch.Seal),
         Position = start.Position.After(batch),
         Sessions = _sessions,
         State = _state,
         Unknown = start.Unknown,
     };
 
-    private void Forget(ImmutableArray<NodeInstance> expired)
+    private void RemoveSessions(ImmutableArray<NodeInstance> expired)
     {
         foreach (var session in expired)
         {
-            _sessions = _sessions.Forget(session);
+            _sessions = _sessions.Remove(session);
         }
     }
 }
@@ -153,7 +153,7 @@ internal enum ChangeOutcome
     Done,
 
     /// <summary>The client has already abandoned the change.</summary>
-    Void,
+    Stale,
 
     /// <summary>There is no room to store the result: there are too many outstanding changes, either from this client or from all clients together.</summary>
     TooMany,

@@ -62,12 +62,12 @@ internal sealed class History
         }
 
         var delta = ImmutableArray.CreateBuilder<Batch>();
-        var leadsThere = value.Position == _end;
+        var reachesValue = value.Position == _end;
         foreach (var (before, batch) in _batches)
         {
             if (before == value.Position)
             {
-                leadsThere = true; // the remaining batches come after the requested value
+                reachesValue = true; // the remaining batches come after the requested value
                 break;
             }
 
@@ -77,6 +77,6 @@ internal sealed class History
             }
         }
 
-        return leadsThere && delta.Count > 0 ? new ValueDelta(held, delta.ToImmutable(), null, value.Position) : ValueDelta.Of(value);
+        return reachesValue && delta.Count > 0 ? new ValueDelta(held, delta.ToImmutable(), null, value.Position) : ValueDelta.Of(value);
     }
 }

@@ -16,19 +16,19 @@ internal interface IRegisterMaintenance
     /// Called when this node becomes the coordinator. At that point a majority has promised this node's ballot, so a new round with an earlier coordinator's
     /// ballot cannot succeed.
     /// </summary>
-    void Begin(long now);
+    void OnBecameCoordinator(long now);
 
     /// <summary>Does the work that is due at the given time.</summary>
     void OnTick(long now);
 
     /// <summary>Called when a client's change arrives, before the change is evaluated.</summary>
-    void Receive(long now, Change change);
+    void OnChangeReceived(long now, Change change);
 
     /// <summary>
     /// Gets a change to apply first in the round that is about to start, or an empty buffer if none is due. The change is decided in that round or not at
     /// all, so another coordinator never applies it again.
     /// </summary>
-    ReadOnlyMemory<byte> Due(long now, IRegisterState state);
+    ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state);
 
     /// <summary>Called when a majority has accepted a round that this node proposed.</summary>
     void OnChosen(long now, IRegisterState state);

@@ -30,7 +30,7 @@ internal interface IRegisterState
     /// lost register may have had later states that none of those members saw.
     /// </param>
     /// <returns>The change, or an empty buffer if there is nothing to copy.</returns>
-    ReadOnlyMemory<byte> Succeed(long above);
+    ReadOnlyMemory<byte> CreateSuccessorChange(long above);
 }
 
 /// <summary>Creates the states of one kind of register.</summary>

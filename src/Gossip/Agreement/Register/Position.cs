@@ -16,7 +16,7 @@ internal readonly record struct Position(long Revision, Bits128 Digest)
     private const int DigestBytes = 16;
 
     /// <summary>The position that means "no value".</summary>
-    public static Position Nowhere => default;
+    public static Position None => default;
 
     /// <summary>Gets the position of an empty register that starts with the given voters.</summary>
     public static Position Origin(ImmutableArray<AcceptorId> bootstrapNodes) => new(0, Chain(default, Encode(bootstrapNodes)));
@@ -28,7 +28,7 @@ internal readonly record struct Position(long Revision, Bits128 Digest)
     /// Gets the position of the first value of the next epoch. An epoch is the period in which one list of voters applies. Call this on the position of the
     /// current epoch's last value.
     /// </summary>
-    public Position Opened(Configuration next) => new(Revision + 1, Chain(Digest, Encode(next.Acceptors)));
+    public Position StartOfNextEpoch(Configuration next) => new(Revision + 1, Chain(Digest, Encode(next.Acceptors)));
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"r{Revision}#{Digest.High >> 32:x8}");
 

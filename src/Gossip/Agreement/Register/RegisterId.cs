@@ -6,11 +6,11 @@ namespace Gossip.Agreement;
 /// Identifies one epoch of one register. An epoch is the period in which one list of voters applies. Each request to an acceptor carries this identifier, and
 /// is valid only in that epoch.
 /// </summary>
-/// <param name="Register">
+/// <param name="Id">
 /// The register's <see cref="Lineage.Incarnation"/>. In epoch 0 the register does not exist yet, so this is the identity of the list of bootstrap nodes.
 /// </param>
 /// <param name="Epoch">The epoch.</param>
-internal readonly record struct RegisterId(Guid Register, long Epoch)
+internal readonly record struct RegisterId(Guid Id, long Epoch)
 {
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Register:N}/{Epoch}");
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Id:N}/{Epoch}");
 }

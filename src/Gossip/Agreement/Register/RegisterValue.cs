@@ -14,7 +14,7 @@ internal sealed class RegisterValue
     /// The voters of the next epoch (the period in which one list of voters applies), or null. Once this is set, the value is sealed: the current epoch allows
     /// no further changes.
     /// </summary>
-    public Configuration? Next { get; init; }
+    public Configuration? NextConfiguration { get; init; }
 
     public required Position Position { get; init; }
 
@@ -44,7 +44,7 @@ internal sealed class RegisterValue
     /// Gets the register and epoch to name in messages about this value. During the bootstrap the register has no identity yet, so the identity of the list of
     /// bootstrap nodes is used.
     /// </summary>
-    public RegisterId Id(Guid bootstrapList) => new(Configuration.Epoch == 0 ? bootstrapList : Lineage.Incarnation, Configuration.Epoch);
+    public RegisterId GetRegisterId(Guid bootstrapList) => new(Configuration.Epoch == 0 ? bootstrapList : Lineage.Incarnation, Configuration.Epoch);
 
     /// <summary>Applies a batch. Returns null if the batch was created for a different value.</summary>
     public RegisterValue? Apply(Batch batch)
@@ -70,14 +70,14 @@ internal sealed class RegisterValue
     }
 
     /// <summary>Creates the first value of the next epoch. Call this only on a sealed value that is known to be chosen (accepted by a majority).</summary>
-    public RegisterValue Open()
+    public RegisterValue OpenNextEpoch()
     {
-        var next = Next ?? throw new InvalidOperationException("Only a sealed value can be opened in the next epoch.");
+        var next = NextConfiguration ?? throw new InvalidOperationException("Only a sealed value can be opened in the next epoch.");
         return new RegisterValue
         {
             Lineage = Lineage,
             Configuration = next,
-            Position = Position.Opened(next),
+            Position = Position.StartOfNextEpoch(next),
             Sessions = Sessions,
             State = State,
             Unknown = Unknown,

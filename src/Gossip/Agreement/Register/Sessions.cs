@@ -52,7 +52,7 @@ internal sealed class Sessions
         result = default;
         if (change.Id.Sequence < change.FirstOutstanding)
         {
-            return KnownResult.Void;
+            return KnownResult.Stale;
         }
 
         if (!_sessions.TryGetValue(change.Id.Session, out var session))
@@ -62,11 +62,11 @@ internal sealed class Sessions
 
         if (change.Id.Sequence < session.FirstOutstanding)
         {
-            return KnownResult.Void;
+            return KnownResult.Stale;
         }
 
         return session.Results.TryGetValue(change.Id.Sequence, out result)
-            ? KnownResult.Result
+            ? KnownResult.Found
             : Math.Max(session.FirstOutstanding, change.FirstOutstanding) + MaxOutstanding <= change.Id.Sequence ? KnownResult.TooMany : KnownResult.None;
     }
 
@@ -74,9 +74,9 @@ internal sealed class Sessions
     /// Stores a result, and removes the results that the client has stopped waiting for. Returns false if there is no room, in which case the change must not
     /// be applied.
     /// </summary>
-    public bool TryRemember(Change change, ReadOnlyMemory<byte> result, out Sessions after)
+    public bool TryAddResult(Change change, ReadOnlyMemory<byte> result, out Sessions after)
     {
-        var session = _sessions.GetValueOrDefault(change.Id.Session, Session.New);
+        var session = _sessions.GetValueOrDefault(change.Id.Session, Session.Empty);
         var first = Math.Max(session.FirstOutstanding, change.FirstOutstanding);
         var results = session.Results.RemoveRange(session.Results.Keys.TakeWhile(sequence => sequence < first));
         var next = new Session(first, results.SetItem(change.Id.Sequence, result), session.Unknown);
@@ -84,7 +84,7 @@ internal sealed class Sessions
         return next.Bytes <= MaxSessionBytes && (after.Bytes <= MaxBytes || after.Bytes <= Bytes);
     }
 
-    public Sessions Forget(NodeInstance session) => new(_sessions.Remove(session), Bytes - BytesOf(session));
+    public Sessions Remove(NodeInstance session) => new(_sessions.Remove(session), Bytes - BytesOf(session));
 
     /// <summary>Replaces a session.</summary>
     public Sessions With(NodeInstance id, Session session) => new(_sessions.SetItem(id, session), Bytes - BytesOf(id) + session.Bytes);
@@ -104,7 +104,7 @@ internal sealed record Session(ulong FirstOutstanding, ImmutableSortedDictionary
     /// <summary>The encoding overhead of each result, in bytes.</summary>
     private const int ResultOverhead = 10;
 
-    public static Session New { get; } = new(0, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Empty);
+    public static Session Empty { get; } = new(0, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Empty);
 
     public int Bytes { get; } = Overhead + Unknown.Length + Results.Values.Sum(static result => result.Length + ResultOverhead);
 }
@@ -115,10 +115,10 @@ internal enum KnownResult
     None,
 
     /// <summary>The change has been applied, and its result is stored.</summary>
-    Result,
+    Found,
 
     /// <summary>The client has abandoned the change, so it must not be applied.</summary>
-    Void,
+    Stale,
 
     /// <summary>The client has too many outstanding changes.</summary>
     TooMany,

@@ -72,7 +72,7 @@ internal sealed class ValueFormat(IRegisterFormat states)
         {
             Lineage = lineage,
             Configuration = configuration,
-            Next = next,
+            NextConfiguration = next,
             Position = position,
             Sessions = sessions,
             State = state,
@@ -90,9 +90,9 @@ internal sealed class ValueFormat(IRegisterFormat states)
         }
 
         AgreementFields.Write(ref writer, ConfigurationField, value.Configuration);
-        if (value.Next is not null)
+        if (value.NextConfiguration is not null)
         {
-            AgreementFields.Write(ref writer, NextField, value.Next);
+            AgreementFields.Write(ref writer, NextField, value.NextConfiguration);
         }
 
         AgreementFields.Write(ref writer, PositionField, value.Position);

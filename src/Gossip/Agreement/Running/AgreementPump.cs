@@ -34,26 +34,26 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     private readonly ConcurrentQueue<Item> _queue = new();
     private readonly AgreementEngine _engine;
     private readonly AgreementOutbox _outbox;
-    private readonly Action<AgreementOutbox> _carryOut;
-    private readonly Action<Exception> _failed;
+    private readonly Action<AgreementOutbox> _processOutbox;
+    private readonly Action<Exception> _onFailed;
     private readonly PumpClock _clock;
     private readonly ITimer _timer;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _waitingBytes;
     private long _armedFor = long.MaxValue;
-    private int _taken = 1; // 1 while a thread runs the pump, and also before the start and after the end
+    private int _isRunning = 1; // 1 while a thread runs the pump, and also before the start and after the end
     private bool _started;
     private bool _engineStarted;
     private volatile bool _stopping;
 
     /// <param name="engine">The engine.</param>
     /// <param name="outbox">The outbox of the engine.</param>
-    /// <param name="carryOut">Processes the outbox. It is called on the pump, and must not block.</param>
-    /// <param name="failed">Called when an exception ended the pump.</param>
+    /// <param name="processOutbox">Processes the outbox. It is called on the pump, and must not block.</param>
+    /// <param name="onFailed">Called when an exception ended the pump.</param>
     /// <param name="time">The clock.</param>
-    public AgreementPump(AgreementEngine engine, AgreementOutbox outbox, Action<AgreementOutbox> carryOut, Action<Exception> failed, TimeProvider time)
+    public AgreementPump(AgreementEngine engine, AgreementOutbox outbox, Action<AgreementOutbox> processOutbox, Action<Exception> onFailed, TimeProvider time)
     {
-        (_engine, _outbox, _carryOut, _failed) = (engine, outbox, carryOut, failed);
+        (_engine, _outbox, _processOutbox, _onFailed) = (engine, outbox, processOutbox, onFailed);
         _clock = new PumpClock(time);
         _timer = time.CreateTimer(static pump => ((AgreementPump)pump!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -63,7 +63,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     public long Now => _clock.Ticks;
 
     /// <summary>Whether the pump is running, or is scheduled to run.</summary>
-    public bool IsBusy => Volatile.Read(ref _taken) != 0 && !_stopping;
+    public bool IsBusy => Volatile.Read(ref _isRunning) != 0 && !_stopping;
 
     /// <summary>Completes when the pump has ended.</summary>
     public Task Ended => _ended.Task;
@@ -71,12 +71,12 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     public void Start()
     {
         _started = true;
-        Volatile.Write(ref _taken, 0);
-        Wake(here: false);
+        Volatile.Write(ref _isRunning, 0);
+        Wake(runInline: false);
     }
 
-    /// <summary>Queues an action for the pump. If <paramref name="here"/> is true, the action may run on this thread before the call returns.</summary>
-    public void Post(Action<AgreementEngine, long> action, bool here = false)
+    /// <summary>Queues an action for the pump. If <paramref name="runInline"/> is true, the action may run on this thread before the call returns.</summary>
+    public void Post(Action<AgreementEngine, long> action, bool runInline = false)
     {
         if (_stopping)
         {
@@ -84,7 +84,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
         }
 
         _queue.Enqueue(new Item(action, 0));
-        Wake(here);
+        Wake(runInline);
     }
 
     /// <summary>Queues the action for a received message, and may run it on this thread. Returns false if the queue is full or the pump has ended.</summary>
@@ -103,14 +103,14 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
         }
 
         _queue.Enqueue(new Item(action, bytes));
-        Wake(here: true);
+        Wake(runInline: true);
         return true;
     }
 
     public async ValueTask DisposeAsync()
     {
         _stopping = true;
-        Wake(here: false);
+        Wake(runInline: false);
         if (_started)
         {
             await _ended.Task.ConfigureAwait(false);
@@ -129,17 +129,17 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
         // before it goes idle, so an empty item makes it run again.
         Volatile.Write(ref _armedFor, long.MaxValue);
         _queue.Enqueue(new Item(static (_, _) => { }, 0));
-        Wake(here: true);
+        Wake(runInline: true);
     }
 
-    private void Wake(bool here)
+    private void Wake(bool runInline)
     {
-        if (Interlocked.Exchange(ref _taken, 1) != 0)
+        if (Interlocked.Exchange(ref _isRunning, 1) != 0)
         {
             return;
         }
 
-        if (here)
+        if (runInline)
         {
             Run();
         }
@@ -163,7 +163,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
             // No input should cause an exception here. If an exception occurs anyway, the engine's state is unknown, so the node must stop voting.
             _stopping = true;
             _outbox.Clear();
-            _failed(e);
+            _onFailed(e);
         }
 
         if (_stopping)
@@ -172,10 +172,10 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
             return;
         }
 
-        Interlocked.Exchange(ref _taken, 0);
+        Interlocked.Exchange(ref _isRunning, 0);
         if (_stopping || !_queue.IsEmpty)
         {
-            Wake(here: false);
+            Wake(runInline: false);
         }
     }
 
@@ -185,11 +185,11 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
         try
         {
             _engine.Stop(Now);
-            _carryOut(_outbox);
+            _processOutbox(_outbox);
         }
         catch (Exception e)
         {
-            _failed(e);
+            _onFailed(e);
         }
         finally
         {
@@ -218,7 +218,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
             _engine.OnTick(Now);
         }
 
-        _carryOut(_outbox);
+        _processOutbox(_outbox);
         _outbox.Clear();
         Arm(_engine.NextDeadline);
     }

@@ -16,7 +16,7 @@ internal sealed class PendingCall(bool isChange) : IThreadPoolWorkItem
     public string Diagnosis { get; private set; } = "";
 
     /// <summary>Describes the table that other members use, if that table has a majority and this node's table does not. Otherwise null.</summary>
-    public string? Supersession { get; private set; }
+    public string? SupersedingTableDescription { get; private set; }
 
     /// <summary>Records that the call has been passed to the engine.</summary>
     public void Begin() => Volatile.Write(ref _hasBegun, true);
@@ -36,9 +36,9 @@ internal sealed class PendingCall(bool isChange) : IThreadPoolWorkItem
             : new ClientResult(0, isChange && Volatile.Read(ref _hasBegun) ? ClientStatus.Abandoned : ClientStatus.Stopped);
     }
 
-    public void Complete(ClientResult result, string diagnosis, string? supersession)
+    public void Complete(ClientResult result, string diagnosis, string? supersedingTableDescription)
     {
-        (Diagnosis, Supersession) = (diagnosis, supersession);
+        (Diagnosis, SupersedingTableDescription) = (diagnosis, supersedingTableDescription);
         Volatile.Write(ref _result, result);
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }

@@ -26,22 +26,22 @@ internal sealed class StoreWriter : IAsyncDisposable
     private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(5);
 
     private readonly IAcceptorStore _store;
-    private readonly Action<StoreCondition> _changed;
+    private readonly Action<StoreCondition> _onConditionChanged;
     private readonly Channel<Write> _queue = Channel.CreateUnbounded<Write>(new UnboundedChannelOptions { SingleReader = true, SingleWriter = true });
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _closing = new();
     private readonly Task _run;
     private int _waiting;
-    private volatile bool _isRetired;
+    private volatile bool _areRepliesStopped;
 
     /// <param name="store">The store for the records.</param>
-    /// <param name="changed">
+    /// <param name="onConditionChanged">
     /// Called when the store becomes unwritable, and again when it recovers. The acceptor sends no replies while the store is unwritable.
     /// </param>
     /// <param name="time">The clock.</param>
-    public StoreWriter(IAcceptorStore store, Action<StoreCondition> changed, TimeProvider time)
+    public StoreWriter(IAcceptorStore store, Action<StoreCondition> onConditionChanged, TimeProvider time)
     {
-        (_store, _changed, _time) = (store, changed, time);
+        (_store, _onConditionChanged, _time) = (store, onConditionChanged, time);
         _run = store.IsDurable ? Task.Run(RunAsync) : Task.CompletedTask;
     }
 
@@ -49,18 +49,18 @@ internal sealed class StoreWriter : IAsyncDisposable
     public bool IsFull => Volatile.Read(ref _waiting) >= MaxWaiting;
 
     /// <summary>
-    /// Writes a record, if there is one. Calls <paramref name="then"/> once that record and all earlier ones are durable. Must not be called concurrently.
+    /// Writes a record, if there is one. Calls <paramref name="onDurable"/> once that record and all earlier ones are durable. Must not be called concurrently.
     /// </summary>
-    public void Append(AcceptorRecord? record, CheckpointRecord? checkpoint, Action then)
+    public void Append(AcceptorRecord? record, CheckpointRecord? checkpoint, Action onDurable)
     {
-        if (!_store.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_isRetired))
+        if (!_store.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped))
         {
-            then(); // there is no write to wait for
+            onDurable(); // there is no write to wait for
             return;
         }
 
         Interlocked.Increment(ref _waiting);
-        _queue.Writer.TryWrite(new Write(record, checkpoint, then));
+        _queue.Writer.TryWrite(new Write(record, checkpoint, onDurable));
     }
 
     /// <summary>
@@ -68,9 +68,9 @@ internal sealed class StoreWriter : IAsyncDisposable
     /// </summary>
     public void MarkOutdated()
     {
-        _isRetired = true;
+        _areRepliesStopped = true;
         Interlocked.Increment(ref _waiting);
-        _queue.Writer.TryWrite(new Write(null, null, () => { }, IsOfRetirement: true));
+        _queue.Writer.TryWrite(new Write(null, null, () => { }, IsOutdatedMark: true));
     }
 
     public async ValueTask DisposeAsync()
@@ -101,15 +101,15 @@ internal sealed class StoreWriter : IAsyncDisposable
 
             try
             {
-                await KeepAsync(batch).ConfigureAwait(false);
+                await WriteBatchAsync(batch).ConfigureAwait(false);
             }
             catch (Exception e)
             {
                 // After an exception, the contents of the disk are unknown, so this acceptor must not reply again.
-                _isRetired = true;
+                _areRepliesStopped = true;
                 if (!_closing.IsCancellationRequested)
                 {
-                    _changed(new StoreCondition(e, IsFinal: true));
+                    _onConditionChanged(new StoreCondition(e, IsPermanent: true));
                 }
             }
 
@@ -117,38 +117,38 @@ internal sealed class StoreWriter : IAsyncDisposable
         }
     }
 
-    private async ValueTask KeepAsync(List<Write> batch)
+    private async ValueTask WriteBatchAsync(List<Write> batch)
     {
         List<AcceptorRecord> records = [.. batch.Where(write => write.Record is not null).Select(write => write.Record!)];
-        if (records.Count > 0 && !_isRetired)
+        if (records.Count > 0 && !_areRepliesStopped)
         {
             var checkpoint = batch.FindLast(write => write.Record is not null).Checkpoint!;
-            await InsistAsync(() => _store.AppendAsync(records, () => checkpoint, CancellationToken.None)).ConfigureAwait(false);
+            await RetryAsync(() => _store.AppendAsync(records, () => checkpoint, CancellationToken.None)).ConfigureAwait(false);
         }
 
         foreach (var write in batch)
         {
-            if (write.IsOfRetirement)
+            if (write.IsOutdatedMark)
             {
-                await InsistAsync(() =>
+                await RetryAsync(() =>
                 {
                     _store.MarkOutdated();
                     return ValueTask.CompletedTask;
                 }).ConfigureAwait(false);
             }
-            else if (!_isRetired)
+            else if (!_areRepliesStopped)
             {
-                write.Then();
+                write.OnDurable();
             }
         }
     }
 
     /// <summary>Retries a write while the store is unwritable. A retry can succeed once disk space is freed, or another process closes the file.</summary>
-    private async ValueTask InsistAsync(Func<ValueTask> write)
+    private async ValueTask RetryAsync(Func<ValueTask> write)
     {
-        var isTold = false;
-        var since = _time.GetTimestamp();
-        for (var wait = RetryMin; ; wait = wait * 2 < RetryMax ? wait * 2 : RetryMax)
+        var isReported = false;
+        var startedAt = _time.GetTimestamp();
+        for (var delay = RetryMin; ; delay = delay * 2 < RetryMax ? delay * 2 : RetryMax)
         {
             try
             {
@@ -157,32 +157,32 @@ internal sealed class StoreWriter : IAsyncDisposable
             }
             catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
             {
-                if (!isTold && _time.GetElapsedTime(since) >= FailureTimeout)
+                if (!isReported && _time.GetElapsedTime(startedAt) >= FailureTimeout)
                 {
-                    isTold = true;
-                    _changed(new StoreCondition(e, IsFinal: false));
+                    isReported = true;
+                    _onConditionChanged(new StoreCondition(e, IsPermanent: false));
                 }
             }
 
-            await Task.Delay(wait, _time, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(delay, _time, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        if (isTold && !_isRetired)
+        if (isReported && !_areRepliesStopped)
         {
-            _changed(default);
+            _onConditionChanged(default);
         }
     }
 
     /// <param name="Record">The record to write first, or null.</param>
     /// <param name="Checkpoint">The acceptor's complete state, including that record.</param>
-    /// <param name="Then">The action to run once the write is durable.</param>
-    /// <param name="IsOfRetirement">
+    /// <param name="OnDurable">The action to run once the write is durable.</param>
+    /// <param name="IsOutdatedMark">
     /// Whether this write marks the store as outdated, instead of running the action. The mark is written even after replies have stopped.
     /// </param>
-    private readonly record struct Write(AcceptorRecord? Record, CheckpointRecord? Checkpoint, Action Then, bool IsOfRetirement = false);
+    private readonly record struct Write(AcceptorRecord? Record, CheckpointRecord? Checkpoint, Action OnDurable, bool IsOutdatedMark = false);
 }
 
 /// <summary>Whether a store can be written.</summary>
 /// <param name="Error">The reason why it cannot be written, or null.</param>
-/// <param name="IsFinal">Whether the failure is permanent, so the write is not retried.</param>
-internal readonly record struct StoreCondition(Exception? Error, bool IsFinal);
+/// <param name="IsPermanent">Whether the failure is permanent, so the write is not retried.</param>
+internal readonly record struct StoreCondition(Exception? Error, bool IsPermanent);

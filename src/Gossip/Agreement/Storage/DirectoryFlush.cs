@@ -30,12 +30,12 @@ internal static partial class DirectoryFlush
         var descriptor = Open(path, ReadOnly);
         if (descriptor < 0)
         {
-            return IsSupported(path);
+            return HandleLastError(path);
         }
 
         try
         {
-            return Sync(descriptor) == 0 || IsSupported(path);
+            return Sync(descriptor) == 0 || HandleLastError(path);
         }
         finally
         {
@@ -44,7 +44,7 @@ internal static partial class DirectoryFlush
     }
 
     /// <summary>Returns false if the last error means that the platform cannot flush the directory. Throws for any other error.</summary>
-    private static bool IsSupported(string path) => Unsupported.Contains(Marshal.GetLastPInvokeError())
+    private static bool HandleLastError(string path) => Unsupported.Contains(Marshal.GetLastPInvokeError())
         ? false
         : throw new IOException($"The directory '{path}' cannot be flushed: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
 

@@ -10,12 +10,12 @@ internal static class DirectoryLock
 
     /// <summary>Locks a directory until the result is disposed.</summary>
     /// <exception cref="TableStoreException">Another process has the lock, or file locks have no effect in the directory.</exception>
-    public static FileStream Take(string path)
+    public static FileStream Acquire(string path)
     {
-        FileStream held;
+        FileStream lockFile;
         try
         {
-            held = Open(path);
+            lockFile = Open(path);
         }
         catch (IOException e) when (IsLocked(e))
         {
@@ -28,10 +28,10 @@ internal static class DirectoryLock
         }
         catch (IOException e) when (IsLocked(e))
         {
-            return held;
+            return lockFile;
         }
 
-        held.Dispose();
+        lockFile.Dispose();
         throw new TableStoreException(
             TableStoreFailure.NotLockable,
             $"File locks have no effect in the data directory '{path}', so two nodes could use it at the same time and lose data. Use a file system with locks, "

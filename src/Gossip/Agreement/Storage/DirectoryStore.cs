@@ -22,7 +22,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     private long _logBytes;
     private long _logNumber;
     private long _sequence;
-    private bool _isLogDoubtful;
+    private bool _mustReplaceLog;
 
     private DirectoryStore(StoreDirectory directory, StoreContents contents, long checkpointBytes)
     {
@@ -30,7 +30,7 @@ internal sealed class DirectoryStore : IAcceptorStore
         _checkpointBytes = checkpointBytes;
         Id = directory.Identity.Store;
         (Recovered, _logNumber, _logBytes, _sequence) = contents;
-        directory.CountBoot();
+        directory.IncrementOpenCount();
         _log = directory.OpenLog(_logNumber);
     }
 
@@ -41,7 +41,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     public IReadOnlyList<AcceptorRecord> Recovered { get; }
 
     /// <summary>The number of times that this store was opened, including this time.</summary>
-    public long Boots => _directory.Identity.Boots;
+    public long OpenCount => _directory.Identity.OpenCount;
 
     /// <summary>Whether new files survive a power failure on this file system.</summary>
     public bool IsSafeFromPowerLoss => _directory.CanFlush;
@@ -53,13 +53,13 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <param name="values">Decodes the stored values.</param>
     /// <param name="checkpointBytes">The size of the log, in bytes, at which a checkpoint replaces it.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
-    /// <param name="opening">
-    /// A random value that identifies this opening of the store. See <see cref="StoreIdentity.Opening"/>. Default: <paramref name="newId"/>.
+    /// <param name="openToken">
+    /// A random value that identifies this opening of the store. See <see cref="StoreIdentity.OpenToken"/>. Default: <paramref name="newId"/>.
     /// </param>
     /// <exception cref="TableStoreException">The directory cannot be used. The message names the cause and what to do.</exception>
-    public static DirectoryStore Open(string path, NodeId node, Guid newId, ValueFormat values, long checkpointBytes = CheckpointBytes, StoreLabel? label = null, Guid? opening = null)
+    public static DirectoryStore Open(string path, NodeId node, Guid newId, ValueFormat values, long checkpointBytes = CheckpointBytes, StoreLabel? label = null, Guid? openToken = null)
     {
-        var directory = StoreDirectory.Open(path, node, newId, opening ?? newId, label);
+        var directory = StoreDirectory.Open(path, node, newId, openToken ?? newId, label);
         try
         {
             var contents = new StoreRecovery(directory, new RecordFormat(values)).Run();
@@ -89,24 +89,24 @@ internal sealed class DirectoryStore : IAcceptorStore
     {
         try
         {
-            if (!_isLogDoubtful)
+            if (!_mustReplaceLog)
             {
                 Write(records);
             }
 
-            if (_isLogDoubtful || _logBytes >= _checkpointBytes)
+            if (_mustReplaceLog || _logBytes >= _checkpointBytes)
             {
                 ReplaceLog(checkpoint());
             }
 
-            _isLogDoubtful = false;
+            _mustReplaceLog = false;
             _directory.CheckOwner(); // fails if another process has taken over the directory, because that process may have missed these records
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // After a failed flush, the content of the disk is unknown, and a later successful flush proves nothing (Rebello et al. 2020). The next attempt
             // therefore writes a new checkpoint and a new log.
-            _isLogDoubtful = true;
+            _mustReplaceLog = true;
             throw _directory.Unwritable(e);
         }
 

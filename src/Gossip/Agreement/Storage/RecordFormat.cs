@@ -12,8 +12,8 @@ internal sealed class RecordFormat(ValueFormat values)
     private const int ValueField = 5;
     private const int BootstrapListField = 6;
     private const int VoterIdField = 7;
-    private const int BeforeField = 8;
-    private const int BeforeBallotField = 9;
+    private const int PreviousValueField = 8;
+    private const int PreviousBallotField = 9;
     private const int LineageField = 10;
     private const int ConfigurationField = 11;
     private const int Overhead = 256;
@@ -36,16 +36,16 @@ internal sealed class RecordFormat(ValueFormat values)
         AcceptRecord accept => ValueDeltaFormat.SizeHint(accept.Delta),
         InstallRecord install => install.Value.Encoded.Length,
         BindRecord bind => bind.Value.Encoded.Length,
-        CheckpointRecord checkpoint => (checkpoint.Value?.Encoded.Length ?? 0) + (checkpoint.Before?.Encoded.Length ?? 0),
+        CheckpointRecord checkpoint => (checkpoint.Value?.Encoded.Length ?? 0) + (checkpoint.PreviousValue?.Encoded.Length ?? 0),
         _ => 0,
     });
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out AcceptorRecord record)
     {
         var kind = 0;
-        Ballot ballot = default, next = default, beforeBallot = default;
+        Ballot ballot = default, next = default, previousBallot = default;
         ValueDelta? delta = null;
-        RegisterValue? value = null, before = null;
+        RegisterValue? value = null, previousValue = null;
         Guid bootstrapList = default;
         AcceptorId voter = default;
         Lineage lineage = default;
@@ -66,8 +66,8 @@ internal sealed class RecordFormat(ValueFormat values)
                 NextBallotField => AgreementFields.TryReadBallot(reader.Bytes, out next),
                 DeltaField => _deltas.TryRead(reader.Bytes, out delta),
                 ValueField => values.TryRead(reader.Bytes, out value),
-                BeforeField => values.TryRead(reader.Bytes, out before),
-                BeforeBallotField => AgreementFields.TryReadBallot(reader.Bytes, out beforeBallot),
+                PreviousValueField => values.TryRead(reader.Bytes, out previousValue),
+                PreviousBallotField => AgreementFields.TryReadBallot(reader.Bytes, out previousBallot),
                 BootstrapListField => AgreementFields.TryReadGuid(reader.Bytes, out bootstrapList),
                 VoterIdField => AgreementFields.TryReadAcceptor(reader.Bytes, out voter),
                 LineageField => AgreementFields.TryReadLineage(reader.Bytes, out lineage),
@@ -83,7 +83,7 @@ internal sealed class RecordFormat(ValueFormat values)
             Kind.Accept when delta is not null => new AcceptRecord(ballot, next, delta),
             Kind.Install when value is not null => new InstallRecord(ballot, value),
             Kind.Bind when value is not null => new BindRecord(bootstrapList, voter, value),
-            Kind.Checkpoint => new CheckpointRecord(bootstrapList, voter, ballot, next, value, before, beforeBallot, followed),
+            Kind.Checkpoint => new CheckpointRecord(bootstrapList, voter, ballot, next, value, previousValue, previousBallot, followed),
             Kind.Leave when followed is not null => followed,
             _ => null!,
         };
@@ -100,7 +100,7 @@ internal sealed class RecordFormat(ValueFormat values)
                 break;
             case AcceptRecord accept:
                 AgreementFields.Write(ref writer, BallotField, accept.Ballot);
-                AgreementFields.Write(ref writer, NextBallotField, accept.Next);
+                AgreementFields.Write(ref writer, NextBallotField, accept.NextBallot);
                 ValueDeltaFormat.Write(ref writer, DeltaField, accept.Delta);
                 break;
             case InstallRecord install:
@@ -125,15 +125,15 @@ internal sealed class RecordFormat(ValueFormat values)
                     writer.Bytes(ValueField, checkpoint.Value.Encoded.Span);
                 }
 
-                if (checkpoint.Before is not null)
+                if (checkpoint.PreviousValue is not null)
                 {
-                    writer.Bytes(BeforeField, checkpoint.Before.Encoded.Span);
-                    AgreementFields.Write(ref writer, BeforeBallotField, checkpoint.BeforeAccepted);
+                    writer.Bytes(PreviousValueField, checkpoint.PreviousValue.Encoded.Span);
+                    AgreementFields.Write(ref writer, PreviousBallotField, checkpoint.PreviousBallot);
                 }
 
-                if (checkpoint.Followed is not null)
+                if (checkpoint.FollowedRegister is not null)
                 {
-                    Write(ref writer, checkpoint.Followed);
+                    Write(ref writer, checkpoint.FollowedRegister);
                 }
 
                 break;

@@ -17,19 +17,19 @@ internal static class SharingViolation
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Whether an error was caused by another process that has the file open.</summary>
-    public static bool Caused(Exception error) => Errors.Contains((error.InnerException ?? error).HResult);
+    public static bool IsCauseOf(Exception error) => Errors.Contains((error.InnerException ?? error).HResult);
 
     /// <summary>Retries an operation for up to three seconds while another process uses the file.</summary>
-    public static async Task<T> OutlastAsync<T>(Func<T> open, TimeProvider time, CancellationToken cancellationToken, bool? isWindows = null)
+    public static async Task<T> RetryAsync<T>(Func<T> open, TimeProvider time, CancellationToken cancellationToken, bool? isWindows = null)
     {
-        var since = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         while (true)
         {
             try
             {
                 return open();
             }
-            catch (TableStoreException e) when ((isWindows ?? OperatingSystem.IsWindows()) && Caused(e) && time.GetElapsedTime(since) < RetryTimeout)
+            catch (TableStoreException e) when ((isWindows ?? OperatingSystem.IsWindows()) && IsCauseOf(e) && time.GetElapsedTime(startedAt) < RetryTimeout)
             {
                 await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(false);
             }

@@ -17,7 +17,7 @@ internal sealed class StoreDirectory : IDisposable
     private readonly string _path;
     private readonly FileStream _lock;
 
-    private StoreDirectory(string path, FileStream held, StoreIdentity identity) => (_path, _lock, Identity) = (path, held, identity);
+    private StoreDirectory(string path, FileStream lockFile, StoreIdentity identity) => (_path, _lock, Identity) = (path, lockFile, identity);
 
     public StoreIdentity Identity { get; private set; }
 
@@ -28,26 +28,26 @@ internal sealed class StoreDirectory : IDisposable
     /// <param name="path">The directory.</param>
     /// <param name="node">The node that owns the directory.</param>
     /// <param name="newId">The identity for a new store.</param>
-    /// <param name="opening">A random value that identifies this opening of the store. See <see cref="StoreIdentity.Opening"/>.</param>
+    /// <param name="openToken">A random value that identifies this opening of the store. See <see cref="StoreIdentity.OpenToken"/>.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
-    public static StoreDirectory Open(string path, NodeId node, Guid newId, Guid opening, StoreLabel? label = null)
+    public static StoreDirectory Open(string path, NodeId node, Guid newId, Guid openToken, StoreLabel? label = null)
     {
         path = Path.GetFullPath(path);
-        FileStream? held = null;
+        FileStream? lockFile = null;
         try
         {
             Directory.CreateDirectory(path);
-            held = DirectoryLock.Take(path);
-            var identity = Identify(path, node, newId);
-            var opened = new StoreDirectory(path, held, identity);
+            lockFile = DirectoryLock.Acquire(path);
+            var identity = ReadOrCreateIdentity(path, node, newId);
+            var opened = new StoreDirectory(path, lockFile, identity);
 
             // Claim the directory before reading its records, so that any other process that still has it open fails its next write.
-            opened.Identify(identity with { Opening = opening, Label = label?.After(identity.Label) ?? identity.Label });
+            opened.WriteIdentity(identity with { OpenToken = openToken, Label = label?.MergeWith(identity.Label) ?? identity.Label });
             return opened;
         }
         catch (Exception e)
         {
-            held?.Dispose();
+            lockFile?.Dispose();
             if (e is not (IOException or UnauthorizedAccessException))
             {
                 throw;
@@ -58,7 +58,7 @@ internal sealed class StoreDirectory : IDisposable
     }
 
     /// <summary>Reads a directory's identity file without locking the directory. Returns null if the directory has no store yet.</summary>
-    public static StoreIdentity? Peek(string path)
+    public static StoreIdentity? PeekIdentity(string path)
     {
         path = Path.GetFullPath(path);
         try
@@ -72,7 +72,7 @@ internal sealed class StoreDirectory : IDisposable
     }
 
     /// <summary>Creates an empty file that survives a power failure.</summary>
-    public static void Mark(string path, string name)
+    public static void CreateMarkerFile(string path, string name)
     {
         try
         {
@@ -87,10 +87,10 @@ internal sealed class StoreDirectory : IDisposable
 
     public TableStoreException Unwritable(Exception inner) => Unwritable(_path, inner);
 
-    public TableStoreException Damaged(string file, string what) => Damaged(_path, file, what);
+    public TableStoreException Damaged(string file, string problem) => Damaged(_path, file, problem);
 
     /// <summary>Increments the number of times that the store has been opened. Call it after the contents have been recovered or created.</summary>
-    public void CountBoot() => Identify(Identity with { Boots = Identity.Boots + 1 });
+    public void IncrementOpenCount() => WriteIdentity(Identity with { OpenCount = Identity.OpenCount + 1 });
 
     /// <summary>
     /// Checks that no other process has opened the directory since this one did. File locks are not enough, because they may not work across all machines
@@ -101,7 +101,7 @@ internal sealed class StoreDirectory : IDisposable
     /// </exception>
     public void CheckOwner()
     {
-        if (ReadIfThere(Path.Combine(_path, IdentityName)) is not { } bytes)
+        if (ReadIfExists(Path.Combine(_path, IdentityName)) is not { } bytes)
         {
             throw Damaged(IdentityName, "was removed after the node opened it");
         }
@@ -113,15 +113,15 @@ internal sealed class StoreDirectory : IDisposable
     }
 
     /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
-    public void MarkOutdated() => Identify(Identity with { IsOutdated = true });
+    public void MarkOutdated() => WriteIdentity(Identity with { IsOutdated = true });
 
-    public byte[]? ReadCheckpoint() => ReadIfThere(Path.Combine(_path, CheckpointName));
+    public byte[]? ReadCheckpoint() => ReadIfExists(Path.Combine(_path, CheckpointName));
 
     /// <summary>Writes a checkpoint that replaces all earlier records. The checkpoint names the log that will hold the later records.</summary>
     public void WriteCheckpoint(long log, long sequence, ReadOnlySpan<byte> record) =>
         Replace(CheckpointName, LogFrame.Encode(log, LogFrame.Encode(sequence, record)));
 
-    public byte[]? ReadLog(long number) => ReadIfThere(LogPath(number));
+    public byte[]? ReadLog(long number) => ReadIfExists(LogPath(number));
 
     public SafeFileHandle CreateLog(long number)
     {
@@ -167,7 +167,7 @@ internal sealed class StoreDirectory : IDisposable
 
     private static StoreIdentity? ReadIdentity(string path)
     {
-        var bytes = ReadIfThere(Path.Combine(path, IdentityName));
+        var bytes = ReadIfExists(Path.Combine(path, IdentityName));
         if (bytes is null)
         {
             return File.Exists(Path.Combine(path, CheckpointName)) ? throw Damaged(path, IdentityName, "is missing, but the other files exist") : null;
@@ -183,9 +183,9 @@ internal sealed class StoreDirectory : IDisposable
             $"The data directory '{path}' was written by a newer version of this library. Start that version, or give the node an empty directory.");
     }
 
-    private static StoreIdentity Identify(string path, NodeId node, Guid newId)
+    private static StoreIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId)
     {
-        var identity = ReadIdentity(path) ?? new StoreIdentity(StoreIdentity.CurrentVersion, newId, node, Boots: 0);
+        var identity = ReadIdentity(path) ?? new StoreIdentity(StoreIdentity.CurrentVersion, newId, node, OpenCount: 0);
         if (identity.Node != node)
         {
             throw new TableStoreException(
@@ -201,7 +201,7 @@ internal sealed class StoreDirectory : IDisposable
     }
 
     /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may be temporary.</summary>
-    private static byte[]? ReadIfThere(string file)
+    private static byte[]? ReadIfExists(string file)
     {
         try
         {
@@ -218,13 +218,13 @@ internal sealed class StoreDirectory : IDisposable
         $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. Free up disk space, repair the directory, or choose another one ({nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}).",
         inner);
 
-    private static TableStoreException Damaged(string path, string file, string what) => new(
+    private static TableStoreException Damaged(string path, string file, string problem) => new(
         TableStoreFailure.Damaged,
-        $"In the data directory '{path}', the file '{file}' {what}. A crash cannot cause such damage, so it is not repaired: voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. The node then gets the table from the other members.");
+        $"In the data directory '{path}', the file '{file}' {problem}. A crash cannot cause such damage, so it is not repaired: voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. The node then gets the table from the other members.");
 
     private string LogPath(long number) => Path.Combine(_path, string.Create(CultureInfo.InvariantCulture, $"{LogPrefix}{number}"));
 
-    private void Identify(StoreIdentity identity)
+    private void WriteIdentity(StoreIdentity identity)
     {
         Replace(IdentityName, LogFrame.Encode(0, identity.Encode()));
         Identity = identity;

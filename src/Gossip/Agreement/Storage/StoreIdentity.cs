@@ -6,24 +6,24 @@ namespace Gossip.Agreement;
 /// <param name="Version">The version of the file layout.</param>
 /// <param name="Store">The identity of the store, chosen at random when it was created.</param>
 /// <param name="Node">The node that created the store.</param>
-/// <param name="Boots">The number of times that the store has been opened. Of two copies of one store, the one with the lower number is outdated.</param>
+/// <param name="OpenCount">The number of times that the store has been opened. Of two copies of one store, the one with the lower number is outdated.</param>
 /// <param name="IsOutdated">Whether another copy of the store has been in use. If so, this copy must never vote again.</param>
-/// <param name="Opening">
+/// <param name="OpenToken">
 /// A random value that is written each time the store is opened. If a process later reads a different value, another process has taken over the store.
 /// </param>
 /// <param name="Label">
 /// The configured names of the node and its cluster. Null if the directory was written by a library version that did not store them.
 /// </param>
-internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long Boots, bool IsOutdated = false, Guid Opening = default, StoreLabel? Label = null)
+internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long OpenCount, bool IsOutdated = false, Guid OpenToken = default, StoreLabel? Label = null)
 {
     public const int CurrentVersion = 1;
 
     private const int VersionField = 1;
     private const int StoreField = 2;
     private const int NodeField = 3;
-    private const int BootsField = 4;
+    private const int OpenCountField = 4;
     private const int OutdatedField = 5;
-    private const int OpeningField = 6;
+    private const int OpenTokenField = 6;
     private const int ClusterField = 7;
     private const int ServiceField = 8;
     private const int NameField = 9;
@@ -34,9 +34,9 @@ internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long 
         writer.Number(VersionField, identity.Version);
         AgreementFields.Write(ref writer, StoreField, identity.Store);
         writer.Id(NodeField, identity.Node);
-        writer.Number(BootsField, (ulong)identity.Boots);
+        writer.Number(OpenCountField, (ulong)identity.OpenCount);
         writer.Flag(OutdatedField, identity.IsOutdated);
-        AgreementFields.Write(ref writer, OpeningField, identity.Opening);
+        AgreementFields.Write(ref writer, OpenTokenField, identity.OpenToken);
         if (identity.Label is { } label)
         {
             writer.Text(ClusterField, label.ClusterName);
@@ -48,10 +48,10 @@ internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long 
     public static bool TryRead(ReadOnlySpan<byte> bytes, out StoreIdentity identity)
     {
         var version = 0;
-        Guid store = default, opening = default;
+        Guid store = default, openToken = default;
         NodeId node = default;
-        ulong boots = 0;
-        var superseded = false;
+        ulong openCount = 0;
+        var isOutdated = false;
         string cluster = "", service = "", name = "";
         var good = true;
         var reader = new WireReader(bytes);
@@ -68,14 +68,14 @@ internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long 
                 case NodeField:
                     reader.Read(ref node);
                     break;
-                case BootsField:
-                    reader.Read(ref boots);
+                case OpenCountField:
+                    reader.Read(ref openCount);
                     break;
                 case OutdatedField:
-                    reader.Read(ref superseded);
+                    reader.Read(ref isOutdated);
                     break;
-                case OpeningField:
-                    good = AgreementFields.TryReadGuid(reader.Bytes, out opening);
+                case OpenTokenField:
+                    good = AgreementFields.TryReadGuid(reader.Bytes, out openToken);
                     break;
                 case ClusterField:
                     reader.Read(ref cluster, MaxTextBytes);
@@ -89,7 +89,7 @@ internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long 
             }
         }
 
-        identity = new StoreIdentity(version, store, node, (long)boots, superseded, opening, cluster.Length > 0 ? new StoreLabel(cluster, service, name) : null);
+        identity = new StoreIdentity(version, store, node, (long)openCount, isOutdated, openToken, cluster.Length > 0 ? new StoreLabel(cluster, service, name) : null);
         return good && !reader.Malformed && version > 0;
     }
 }

@@ -7,5 +7,5 @@ namespace Gossip.Agreement;
 internal sealed record StoreLabel(string ClusterName, string ServiceId, string Name)
 {
     /// <summary>Gets the label that replaces a directory's earlier label. If this label has no node name, the earlier name is kept.</summary>
-    public StoreLabel After(StoreLabel? last) => Name.Length > 0 || last is null ? this : this with { Name = last.Name };
+    public StoreLabel MergeWith(StoreLabel? previous) => Name.Length > 0 || previous is null ? this : this with { Name = previous.Name };
 }

@@ -19,7 +19,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
         if (checkpoint is null)
         {
             // The open count is incremented only after the first checkpoint is written. If it is 0, the store is new, or a crash interrupted its creation.
-            return directory.Identity.Boots == 0 ? Create() : throw directory.Damaged("checkpoint", "is missing");
+            return directory.Identity.OpenCount == 0 ? Create() : throw directory.Damaged("checkpoint", "is missing");
         }
 
         if (!LogFrame.TryRead(checkpoint, out var number, out var inner) || !LogFrame.TryRead(inner, out var sequence, out var record) || !format.TryRead(record, out var first))
@@ -48,7 +48,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
         {
             if (!LogFrame.TryRead(log[position..], out var found, out var payload) || found != sequence)
             {
-                if (HoldsFrame(log[(position + 1)..], sequence))
+                if (ContainsLaterFrame(log[(position + 1)..], sequence))
                 {
                     throw directory.Damaged($"log-{number}", $"is damaged at byte {position}, but has valid records after it");
                 }
@@ -90,7 +90,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
     /// <summary>
     /// Whether a valid later frame follows a damaged one. If so, the damaged frame was once durable, so a crash cannot have caused the damage.
     /// </summary>
-    private static bool HoldsFrame(ReadOnlySpan<byte> rest, long after)
+    private static bool ContainsLaterFrame(ReadOnlySpan<byte> rest, long after)
     {
         // A large value has many offsets at which the bytes look like a frame's length, and computing a checksum at each would take minutes. Hardly any of
         // these offsets also has a plausible sequence number, so check the sequence number first.

@@ -7,28 +7,28 @@ namespace Gossip.Agreement;
 /// that the acceptor is lost. The node does so by reporting a different store, or by leaving while its store is only in memory. A node that is merely
 /// unreachable proves nothing. Pure (no I/O or clocks).
 /// </summary>
-/// <param name="Gone">The acceptors that are provably lost.</param>
+/// <param name="Lost">The acceptors that are provably lost.</param>
 /// <param name="IsProven">Whether the provably lost acceptors are a majority.</param>
 /// <param name="IsSuspected">
 /// Whether a majority may be lost, even if that is not proven yet. The proof can lag, because a node with a new store must first learn that its previous store
 /// was a voter.
 /// </param>
-/// <param name="Missing">
+/// <param name="Unreachable">
 /// The unreachable nodes that are able to vote. They may be on a newer list of acceptors that this node does not know of. Empty unless the loss is proven.
 /// </param>
-internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Gone, bool IsProven, bool IsSuspected, ImmutableArray<AgreementPeer> Missing)
+internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven, bool IsSuspected, ImmutableArray<AgreementPeer> Unreachable)
 {
     /// <summary>Assesses the loss from what this node knows.</summary>
-    public static QuorumLoss Of(Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    public static QuorumLoss Assess(Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
     {
-        ImmutableArray<AcceptorId> gone = [.. configuration.Acceptors.Where(voter => IsGone(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
-        var isProven = gone.Length >= configuration.Majority;
-        var isSuspected = isProven || configuration.Acceptors.Count(voter => IsGone(voter, peer => peer.MayHaveLost(voter))) >= configuration.Majority;
-        return new QuorumLoss(gone, isProven, isSuspected, isProven
+        ImmutableArray<AcceptorId> lost = [.. configuration.Acceptors.Where(voter => IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
+        var isProven = lost.Length >= configuration.Majority;
+        var isSuspected = isProven || configuration.Acceptors.Count(voter => IsLost(voter, peer => peer.MayHaveLost(voter))) >= configuration.Majority;
+        return new QuorumLoss(lost, isProven, isSuspected, isProven
             ? [.. peers.Values.Where(peer => !peer.IsPresent && peer.Notice is { OffersVote: true } notice && !(peer.Presence == PeerPresence.Left && !notice.IsDurable))]
             : []);
 
-        bool IsGone(AcceptorId voter, Func<AgreementPeer, bool> judge) => voter.Node == self.Node ? voter != self : peers.TryGetValue(voter.Node, out var peer) && judge(peer);
+        bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> predicate) => voter.Node == self.Node ? voter != self : peers.TryGetValue(voter.Node, out var peer) && predicate(peer);
     }
 
     /// <summary>

@@ -20,10 +20,10 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing)
     public bool IsSuspected => _loss?.IsSuspected == true;
 
     /// <summary>Whether the loss is final: its proof has held for long enough, or this node has already voted for a successor.</summary>
-    public bool IsSettled { get; private set; }
+    public bool IsFinal { get; private set; }
 
     /// <summary>The reason why this node does not vote for a successor yet.</summary>
-    public string WaitsFor { get; private set; } = "";
+    public string WaitReason { get; private set; } = "";
 
     /// <summary>
     /// Updates the state. Returns true when the loss becomes final. The proof must hold for a while first, because a lost voter may already have been replaced,
@@ -32,18 +32,18 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing)
     /// <param name="now">The time.</param>
     /// <param name="incarnation">The register.</param>
     /// <param name="loss">The current assessment of the register's acceptors.</param>
-    /// <param name="isPledged">Whether this node's store has already voted for a successor because the current voters were lost.</param>
-    public bool Update(long now, Guid incarnation, QuorumLoss loss, bool isPledged)
+    /// <param name="hasVotedForSuccessor">Whether this node's store has already voted for a successor because the current voters were lost.</param>
+    public bool Update(long now, Guid incarnation, QuorumLoss loss, bool hasVotedForSuccessor)
     {
-        var (wasProven, wasSettled) = incarnation == _incarnation ? (IsProven, IsSettled) : (false, false);
+        var (wasProven, wasFinal) = incarnation == _incarnation ? (IsProven, IsFinal) : (false, false);
         (_incarnation, _loss) = (incarnation, loss);
         _provenSince = !loss.IsProven ? long.MaxValue : wasProven ? _provenSince : now;
-        var patience = timing.LossDelay + (loss.Missing.IsEmpty ? TimeSpan.Zero : timing.MissingDelay);
-        IsSettled = isPledged || (loss.IsProven && now - _provenSince >= patience.Ticks);
-        WaitsFor = !loss.IsProven || IsSettled ? ""
-            : loss.Missing.IsEmpty ? "this node is waiting in case another member knows a newer list of voters"
-            : $"{string.Join(", ", loss.Missing.Select(peer => peer.Address))} cannot be reached and may know a newer list of voters, so this node waits a little longer";
-        return IsSettled && !wasSettled;
+        var delay = timing.LossDelay + (loss.Unreachable.IsEmpty ? TimeSpan.Zero : timing.MissingDelay);
+        IsFinal = hasVotedForSuccessor || (loss.IsProven && now - _provenSince >= delay.Ticks);
+        WaitReason = !loss.IsProven || IsFinal ? ""
+            : loss.Unreachable.IsEmpty ? "this node is waiting in case another member knows a newer list of voters"
+            : $"{string.Join(", ", loss.Unreachable.Select(peer => peer.Address))} cannot be reached and may know a newer list of voters, so this node waits a little longer";
+        return IsFinal && !wasFinal;
     }
 
     /// <summary>Gets how long the proof of the loss has held, or null if the loss is not proven.</summary>
@@ -51,6 +51,6 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing)
 
     public void Clear()
     {
-        (_loss, _provenSince, IsSettled, WaitsFor) = (null, long.MaxValue, false, "");
+        (_loss, _provenSince, IsFinal, WaitReason) = (null, long.MaxValue, false, "");
     }
 }

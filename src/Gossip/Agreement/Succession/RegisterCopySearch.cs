@@ -13,8 +13,8 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
     private RegisterCopy? _best;
     private long _height = own.Height;
     private long _startedAt = long.MinValue;
-    private long _againAt;
-    private long _fetchEnds;
+    private long _retryAt;
+    private long _fetchDeadline;
 
     /// <summary>The incarnation of the register.</summary>
     public Guid Incarnation => incarnation;
@@ -23,7 +23,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
     public ImmutableArray<RegisterCopy> Copies => [.. _copies.Values.OrderByDescending(reported => reported.Rank).ThenBy(reported => reported.From.Node)];
 
     /// <summary>Whether all members have answered, or the wait for them has timed out.</summary>
-    public bool IsSurveyed { get; private set; }
+    public bool IsSurveyComplete { get; private set; }
 
     /// <summary>Handles an answer. Returns false when it does not belong to this search.</summary>
     public bool OnReply(RegisterCopy copy)
@@ -51,10 +51,10 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
     {
         _startedAt = _startedAt == long.MinValue ? now : _startedAt;
         var silent = peers.Where(peer => peer is { IsPresent: true, Notice: not null } && !_copies.ContainsKey(peer.Id)).ToList();
-        IsSurveyed |= silent.Count == 0 || now - _startedAt >= timing.CopyTimeout.Ticks;
-        var isDue = now >= _againAt;
-        _againAt = isDue ? now + timing.RetryInterval.Ticks : _againAt;
-        if (!IsSurveyed)
+        IsSurveyComplete |= silent.Count == 0 || now - _startedAt >= timing.CopyTimeout.Ticks;
+        var isDue = now >= _retryAt;
+        _retryAt = isDue ? now + timing.RetryInterval.Ticks : _retryAt;
+        if (!IsSurveyComplete)
         {
             foreach (var peer in silent.Where(_ => isDue))
             {
@@ -73,17 +73,17 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
     private RegisterCopy? Fetch(long now, bool isDue, List<(NodeId To, AcceptorRequest Request)> requests)
     {
         var latest = Copies[0];
-        if (latest.Value is not null || latest.Position == Position.Nowhere)
+        if (latest.Value is not null || latest.Position == Position.None)
         {
             return latest;
         }
 
         if (_best is null || _best.From != latest.From)
         {
-            (_best, _fetchEnds, isDue) = (latest, now + timing.CopyTimeout.Ticks, true);
+            (_best, _fetchDeadline, isDue) = (latest, now + timing.CopyTimeout.Ticks, true);
         }
 
-        if (now >= _fetchEnds)
+        if (now >= _fetchDeadline)
         {
             _copies.Remove(latest.From.Node); // the member did not send its value in time, so the next best copy is used
             _asked.Remove(latest.From.Node);

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> Body, string Source)
 {
     /// <summary>Gets the first change of the successor. The change has no client, so its identity is derived from the successor's incarnation.</summary>
-    public Change Change(Lineage lineage)
+    public Change CreateChange(Lineage lineage)
     {
         Span<byte> bytes = stackalloc byte[AgreementFields.GuidSize];
         lineage.Incarnation.TryWriteBytes(bytes, bigEndian: true, out _);

@@ -10,10 +10,10 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     private readonly Dictionary<ulong, NodeId> _held = [];
     private ulong _lastNumber;
 
-    public long NextDeadline => _waiting.Count == 0 ? long.MaxValue : _waiting.Values.Min(wish => wish.Deadline);
+    public long NextDeadline => _waiting.Count == 0 ? long.MaxValue : _waiting.Values.Min(request => request.Deadline);
 
     /// <summary>Requests a turn from <paramref name="node"/>. If no node is given, the caller continues at once without a turn.</summary>
-    public void Ask(long ticket, long deadline, NodeId node)
+    public void Request(long ticket, long deadline, NodeId node)
     {
         if (node.IsNone)
         {
@@ -23,16 +23,16 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
 
         var turn = new Turn(self, ++_lastNumber);
         _waiting.Add(turn.Number, (ticket, deadline, node));
-        outbox.Turns.Add((node, new TurnMessage(TurnStep.Ask, turn)));
+        outbox.Turns.Add((node, new TurnMessage(TurnStep.Request, turn)));
     }
 
     /// <summary>Handles a granted turn. If its caller has stopped waiting, the turn ends at once.</summary>
     public void OnGrant(NodeId from, Turn turn)
     {
-        if (_waiting.Remove(turn.Number, out var wish))
+        if (_waiting.Remove(turn.Number, out var request))
         {
             _held[turn.Number] = from;
-            Finish(wish.Ticket, turn.Number);
+            Finish(request.Ticket, turn.Number);
         }
         else
         {
@@ -50,21 +50,21 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     }
 
     /// <summary>Handles a node that cannot be reached. Callers that asked that node for a turn continue without a turn.</summary>
-    public void OnUnreachable(NodeId node) => Release(wish => wish.Asked == node);
+    public void OnUnreachable(NodeId node) => Release(request => request.Asked == node);
 
-    public void OnTick(long now) => Release(wish => wish.Deadline <= now);
+    public void OnTick(long now) => Release(request => request.Deadline <= now);
 
     public void Stop() => Release(static _ => true);
 
-    private void Release(Func<(long Ticket, long Deadline, NodeId Asked), bool> isOver)
+    private void Release(Func<(long Ticket, long Deadline, NodeId Asked), bool> predicate)
     {
-        foreach (var (number, wish) in _waiting.Where(wish => isOver(wish.Value)).ToArray())
+        foreach (var (number, request) in _waiting.Where(request => predicate(request.Value)).ToArray())
         {
             _waiting.Remove(number);
-            Finish(wish.Ticket, 0);
-            outbox.Turns.Add((wish.Asked, new TurnMessage(TurnStep.End, new Turn(self, number))));
+            Finish(request.Ticket, 0);
+            outbox.Turns.Add((request.Asked, new TurnMessage(TurnStep.End, new Turn(self, number))));
         }
     }
 
-    private void Finish(long ticket, ulong number) => outbox.Granted.Add((ticket, number));
+    private void Finish(long ticket, ulong number) => outbox.GrantedTurns.Add((ticket, number));
 }

@@ -39,6 +39,6 @@ internal static class TurnFormat
         }
 
         message = new TurnMessage((TurnStep)step, new Turn(owner, number));
-        return good && !reader.Malformed && step is >= (ulong)TurnStep.Ask and <= (ulong)TurnStep.End;
+        return good && !reader.Malformed && step is >= (ulong)TurnStep.Request and <= (ulong)TurnStep.End;
     }
 }

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 internal sealed class TurnHandle(Action<ulong> end) : IAsyncDisposable
 {
     private readonly TaskCompletionSource<ulong> _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _isOver;
+    private int _isDisposed;
 
     /// <summary>Completes when the turn is granted, or when the caller continues without one.</summary>
     public Task Granted => _granted.Task;
@@ -16,7 +16,7 @@ internal sealed class TurnHandle(Action<ulong> end) : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _isOver, 1) == 0)
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
         {
             _ = EndAsync();
         }

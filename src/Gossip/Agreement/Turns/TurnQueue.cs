@@ -9,7 +9,7 @@ namespace Gossip.Agreement;
 internal sealed class TurnQueue(AgreementOutbox outbox)
 {
     /// <summary>The longest time a turn can last. A read and a write usually take a few milliseconds, but can take this long on a bad network.</summary>
-    public static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan MaxTurnDuration = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The maximum number of queued turns. Further callers are granted a turn at once, even though another turn is in progress.</summary>
     private const int MaxWaiting = 16 * 1024;
@@ -20,33 +20,33 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
     /// </summary>
     public const int MaxPerNode = 64;
 
-    private readonly LinkedList<Turn> _line = [];
+    private readonly LinkedList<Turn> _queue = [];
     private readonly Dictionary<NodeId, int> _perNode = [];
-    private readonly Dictionary<Turn, LinkedListNode<Turn>> _places = [];
+    private readonly Dictionary<Turn, LinkedListNode<Turn>> _listNodes = [];
     private Turn? _current;
 
     /// <summary>The time at which the current turn ends automatically.</summary>
     public long NextDeadline { get; private set; } = long.MaxValue;
 
-    public int Waiting => _line.Count;
+    public int WaitingCount => _queue.Count;
 
     /// <summary>Requests a turn.</summary>
-    public void Ask(long now, Turn turn)
+    public void Request(long now, Turn turn)
     {
-        if (turn == _current || _places.ContainsKey(turn))
+        if (turn == _current || _listNodes.ContainsKey(turn))
         {
             return;
         }
 
-        var ofNode = _perNode.GetValueOrDefault(turn.Owner.Id);
-        if (_line.Count >= MaxWaiting || ofNode >= MaxPerNode)
+        var queuedForNode = _perNode.GetValueOrDefault(turn.Owner.Id);
+        if (_queue.Count >= MaxWaiting || queuedForNode >= MaxPerNode)
         {
             Grant(turn);
             return;
         }
 
-        _perNode[turn.Owner.Id] = ofNode + 1;
-        _places.Add(turn, _line.AddLast(turn));
+        _perNode[turn.Owner.Id] = queuedForNode + 1;
+        _listNodes.Add(turn, _queue.AddLast(turn));
         Advance(now);
     }
 
@@ -57,9 +57,9 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
         {
             _current = null;
         }
-        else if (_places.TryGetValue(turn, out var place))
+        else if (_listNodes.TryGetValue(turn, out var listNode))
         {
-            Remove(place);
+            Remove(listNode);
         }
 
         Advance(now);
@@ -76,11 +76,11 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
 
     private void Advance(long now)
     {
-        if (_current is null && _line.First is { } next)
+        if (_current is null && _queue.First is { } next)
         {
             _current = next.Value;
             Remove(next);
-            NextDeadline = now + LongestTurn.Ticks;
+            NextDeadline = now + MaxTurnDuration.Ticks;
             Grant(next.Value);
         }
         else if (_current is null)
@@ -89,13 +89,13 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
         }
     }
 
-    private void Remove(LinkedListNode<Turn> place)
+    private void Remove(LinkedListNode<Turn> listNode)
     {
-        _line.Remove(place);
-        _places.Remove(place.Value);
-        if (--_perNode[place.Value.Owner.Id] == 0)
+        _queue.Remove(listNode);
+        _listNodes.Remove(listNode.Value);
+        if (--_perNode[listNode.Value.Owner.Id] == 0)
         {
-            _perNode.Remove(place.Value.Owner.Id);
+            _perNode.Remove(listNode.Value.Owner.Id);
         }
     }
 
@@ -116,7 +116,7 @@ internal enum TurnStep
     None = 0,
 
     /// <summary>The turn is requested.</summary>
-    Ask = 1,
+    Request = 1,
 
     /// <summary>The turn is granted.</summary>
     Grant = 2,

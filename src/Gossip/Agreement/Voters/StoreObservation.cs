@@ -7,43 +7,43 @@ namespace Gossip.Agreement;
 /// report the same count for the same store, one of them is using a copy.
 /// </summary>
 /// <param name="Store">The store.</param>
-/// <param name="Boots">The highest open count that has been seen for the store.</param>
-/// <param name="Process">The generation of the process that reported that count.</param>
-/// <param name="IsAlternating">Whether a different process later reported the same or a lower count, which proves that there are two copies.</param>
-internal readonly record struct StoreObservation(Guid Store, long Boots, ulong Process, bool IsAlternating = false)
+/// <param name="OpenCount">The highest open count that has been seen for the store.</param>
+/// <param name="Generation">The generation of the process that reported that count.</param>
+/// <param name="IsDuplicated">Whether a different process later reported the same or a lower count, which proves that there are two copies.</param>
+internal readonly record struct StoreObservation(Guid Store, long OpenCount, ulong Generation, bool IsDuplicated = false)
 {
     private const int StoreField = 1;
-    private const int BootsField = 2;
-    private const int ProcessField = 3;
-    private const int AlternatesField = 4;
+    private const int OpenCountField = 2;
+    private const int GenerationField = 3;
+    private const int DuplicatedField = 4;
 
     /// <summary>Combines this observation with a later one.</summary>
-    public StoreObservation And(StoreObservation later) =>
+    public StoreObservation Merge(StoreObservation later) =>
         later.Store != Store ? later
-        : later.Boots > Boots ? later with { IsAlternating = IsAlternating }
-        : later.Process != Process ? this with { IsAlternating = true }
+        : later.OpenCount > OpenCount ? later with { IsDuplicated = IsDuplicated }
+        : later.Generation != Generation ? this with { IsDuplicated = true }
         : this;
 
     /// <summary>
     /// Whether this observation shows that the given process must not vote with its store, because another copy of the store has been in use.
     /// </summary>
-    public bool Refutes(Guid store, long boots, ulong process) => store == Store && (IsAlternating || Boots > boots || (Boots == boots && Process != process));
+    public bool ProvesOutdated(Guid store, long openCount, ulong generation) => store == Store && (IsDuplicated || OpenCount > openCount || (OpenCount == openCount && Generation != generation));
 
     public void Write(ref WireWriter writer, int field)
     {
         var mark = writer.Begin(field);
         AgreementFields.Write(ref writer, StoreField, Store);
-        writer.Number(BootsField, (ulong)Boots);
-        writer.Number(ProcessField, Process);
-        writer.Flag(AlternatesField, IsAlternating);
+        writer.Number(OpenCountField, (ulong)OpenCount);
+        writer.Number(GenerationField, Generation);
+        writer.Flag(DuplicatedField, IsDuplicated);
         writer.End(mark);
     }
 
     public static bool TryRead(ReadOnlySpan<byte> bytes, out StoreObservation observation)
     {
         Guid store = default;
-        ulong boots = 0, process = 0;
-        var isAlternating = false;
+        ulong openCount = 0, generation = 0;
+        var isDuplicated = false;
         var good = true;
         var reader = new WireReader(bytes);
         while (good && reader.Next())
@@ -53,19 +53,19 @@ internal readonly record struct StoreObservation(Guid Store, long Boots, ulong P
                 case StoreField:
                     good = AgreementFields.TryReadGuid(reader.Bytes, out store);
                     break;
-                case BootsField:
-                    reader.Read(ref boots);
+                case OpenCountField:
+                    reader.Read(ref openCount);
                     break;
-                case ProcessField:
-                    reader.Read(ref process);
+                case GenerationField:
+                    reader.Read(ref generation);
                     break;
-                case AlternatesField:
-                    reader.Read(ref isAlternating);
+                case DuplicatedField:
+                    reader.Read(ref isDuplicated);
                     break;
             }
         }
 
-        observation = new StoreObservation(store, (long)boots, process, isAlternating);
-        return good && !reader.Malformed && boots <= long.MaxValue;
+        observation = new StoreObservation(store, (long)openCount, generation, isDuplicated);
+        return good && !reader.Malformed && openCount <= long.MaxValue;
     }
 }

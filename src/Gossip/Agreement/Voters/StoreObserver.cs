@@ -23,8 +23,8 @@ internal sealed class StoreObserver
         {
             if (peer is { IsPresent: true, Notice: { IsDurable: true } notice })
             {
-                var now = new StoreObservation(notice.Store, notice.Boots, notice.Process);
-                _seen[peer.Id] = _seen.TryGetValue(peer.Id, out var before) ? before.And(now) : now;
+                var current = new StoreObservation(notice.Store, notice.OpenCount, notice.Generation);
+                _seen[peer.Id] = _seen.TryGetValue(peer.Id, out var before) ? before.Merge(current) : current;
             }
         }
 
@@ -47,5 +47,5 @@ internal sealed class StoreObserver
     public static AgreementPeer? FindWitness(IEnumerable<AgreementPeer> peers, AgreementSetup setup) => !setup.IsDurable
         ? null
         : peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { } notice }
-            && notice.StoreObservations.Any(seen => seen.Refutes(setup.Acceptor.Store, setup.Boots, setup.Self.Generation)));
+            && notice.StoreObservations.Any(seen => seen.ProvesOutdated(setup.Acceptor.Store, setup.OpenCount, setup.Self.Generation)));
 }

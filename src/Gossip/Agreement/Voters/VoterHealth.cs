@@ -15,9 +15,9 @@ internal sealed class VoterHealth
     /// <summary>Records that the voter is not serving, for example because its node is dead or does not answer.</summary>
     /// <param name="voter">The voter.</param>
     /// <param name="now">The time.</param>
-    /// <param name="patience">How long the voter may be missing before it should be replaced.</param>
-    public void SetMissing(AcceptorId voter, long now, TimeSpan patience) =>
-        _missing[voter] = new Absence(_missing.TryGetValue(voter, out var before) ? before.Since : now, patience);
+    /// <param name="timeout">How long the voter may be missing before it should be replaced.</param>
+    public void SetMissing(AcceptorId voter, long now, TimeSpan timeout) =>
+        _missing[voter] = new Absence(_missing.TryGetValue(voter, out var before) ? before.Since : now, timeout);
 
     /// <summary>Records that the voter will never vote again, because its node has a different store.</summary>
     public void SetLost(AcceptorId voter) => _lost.Add(voter);
@@ -37,9 +37,9 @@ internal sealed class VoterHealth
 
         return configuration.Acceptors.ToDictionary(
             voter => voter,
-            voter => _lost.Contains(voter) ? VoterState.Vacant
+            voter => _lost.Contains(voter) ? VoterState.Replaceable
                 : !_missing.TryGetValue(voter, out var absence) ? VoterState.Serving
-                : now - absence.Since >= absence.Timeout.Ticks ? VoterState.Vacant
+                : now - absence.Since >= absence.Timeout.Ticks ? VoterState.Replaceable
                 : VoterState.Missing);
     }
 

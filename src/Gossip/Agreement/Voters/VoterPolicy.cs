@@ -35,21 +35,21 @@ internal static class VoterPolicy
 
         // Too few voters would be serving if the missing ones were kept, so try again without them. Otherwise a missing voter could block the replacement of
         // voters that are leaving.
-        var isDecidable = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
-        var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Vacant : voter.Value);
-        return isDecidable && TryDecide(current, present, candidates, out next) ? next : null;
+        var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
+        var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
+        return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;
     }
 
     /// <summary>Chooses the voters. Returns false when too few of them would be serving.</summary>
     private static bool TryDecide(Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, out ImmutableArray<AcceptorId>? decided)
     {
-        var kept = current.Acceptors.Where(acceptor => StateOf(acceptor) != VoterState.Vacant).ToList();
-        var known = candidates.ToDictionary(candidate => candidate.Acceptor);
+        var kept = current.Acceptors.Where(acceptor => StateOf(acceptor) != VoterState.Replaceable).ToList();
+        var candidatesById = candidates.ToDictionary(candidate => candidate.Acceptor);
         var free = candidates.Where(candidate => kept.TrueForAll(voter => voter.Node != candidate.Acceptor.Node)).ToList();
         var size = SizeFor(kept.Count + free.Count);
 
         var next = new List<AcceptorId>();
-        foreach (var voter in kept.OrderBy(voter => StateOf(voter)).ThenBy(voter => known.TryGetValue(voter, out var candidate) && candidate.IsBootstrapNode ? 0 : 1).ThenBy(voter => voter.Node))
+        foreach (var voter in kept.OrderBy(voter => StateOf(voter)).ThenBy(voter => candidatesById.TryGetValue(voter, out var candidate) && candidate.IsBootstrapNode ? 0 : 1).ThenBy(voter => voter.Node))
         {
             if (next.Count < size)
             {
@@ -59,7 +59,7 @@ internal static class VoterPolicy
 
         while (next.Count < size && free.Count > 0)
         {
-            var zones = next.Select(voter => known.TryGetValue(voter, out var candidate) ? candidate.Zone : "").ToList();
+            var zones = next.Select(voter => candidatesById.TryGetValue(voter, out var candidate) ? candidate.Zone : "").ToList();
             var best = free
                 .OrderBy(candidate => candidate.IsBootstrapNode ? 0 : 1)
                 .ThenBy(candidate => zones.Count(zone => string.Equals(zone, candidate.Zone, StringComparison.Ordinal)))
@@ -77,7 +77,7 @@ internal static class VoterPolicy
         }
 
         var configuration = Configuration.Of(current.Epoch, next);
-        var serving = next.Count(voter => StateOf(voter) == VoterState.Serving || (!current.Contains(voter) && known.ContainsKey(voter)));
+        var serving = next.Count(voter => StateOf(voter) == VoterState.Serving || (!current.Contains(voter) && candidatesById.ContainsKey(voter)));
         decided = configuration.Equals(current) ? null : configuration.Acceptors;
         return configuration.Equals(current) || (next.Count > 0 && serving >= configuration.Majority);
 
@@ -102,5 +102,5 @@ internal enum VoterState
     Missing = 1,
 
     /// <summary>The voter has left, has lost its store, or has been missing for too long. Another node should replace it.</summary>
-    Vacant = 2,
+    Replaceable = 2,
 }

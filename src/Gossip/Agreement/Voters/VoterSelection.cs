@@ -8,18 +8,18 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class VoterSelection(AgreementSetup setup)
 {
-    private readonly VoterHealth _watch = new();
+    private readonly VoterHealth _health = new();
 
     /// <summary>Whether the node is about to stop, and should be replaced as a voter.</summary>
     public bool IsLeaving { get; set; }
 
     /// <summary>Whether the store of this node failed, so that it does not vote.</summary>
-    public bool IsRetired { get; set; }
+    public bool HasStoreFailed { get; set; }
 
-    public bool OffersVote => setup.OffersVote && !IsLeaving && !IsRetired;
+    public bool OffersVote => setup.OffersVote && !IsLeaving && !HasStoreFailed;
 
     /// <summary>Handles an acceptor whose store was replaced by another one.</summary>
-    public void OnLost(AcceptorId voter) => _watch.SetLost(voter);
+    public void OnLost(AcceptorId voter) => _health.SetLost(voter);
 
     /// <summary>Chooses the next voters. Returns null if the current voters should stay, or if there is no better choice at present.</summary>
     public ImmutableArray<AcceptorId>? Choose(
@@ -27,7 +27,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
     {
         foreach (var voter in configuration.Acceptors)
         {
-            Watch(now, voter, peers, responses);
+            UpdateHealth(now, voter, peers, responses);
         }
 
         var candidates = peers.Values
@@ -44,10 +44,10 @@ internal sealed class VoterSelection(AgreementSetup setup)
             candidates.Add(new VoterCandidate(setup.Acceptor, setup.Zone, bootstrapNodes?.Entries.IndexOf(setup.Address.ToString()) >= 0, setup.IsDurable));
         }
 
-        return VoterPolicy.Decide(configuration, _watch.GetStates(configuration, now), candidates);
+        return VoterPolicy.Decide(configuration, _health.GetStates(configuration, now), candidates);
     }
 
-    private void Watch(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, AcceptorResponses responses)
+    private void UpdateHealth(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, AcceptorResponses responses)
     {
         if (voter == setup.Acceptor)
         {
@@ -58,16 +58,16 @@ internal sealed class VoterSelection(AgreementSetup setup)
         var peer = peers.GetValueOrDefault(voter.Node);
         if (peer?.Notice is not { } notice)
         {
-            _watch.SetMissing(voter, now, setup.VoterTiming.DurableTimeout);
+            _health.SetMissing(voter, now, setup.VoterTiming.DurableTimeout);
         }
         else if (notice.Store != voter.Store)
         {
-            _watch.SetLost(voter);
+            _health.SetLost(voter);
         }
         else if (peer.Presence == PeerPresence.Dead || (peer.Presence == PeerPresence.Left && notice.IsDurable))
         {
             // A node with a durable store stays a voter for a while even after an orderly shutdown, because it may be restarting.
-            _watch.SetMissing(voter, now, notice.IsDurable ? setup.VoterTiming.DurableTimeout : setup.VoterTiming.VolatileTimeout);
+            _health.SetMissing(voter, now, notice.IsDurable ? setup.VoterTiming.DurableTimeout : setup.VoterTiming.VolatileTimeout);
         }
         else
         {
@@ -76,15 +76,15 @@ internal sealed class VoterSelection(AgreementSetup setup)
     }
 
     /// <summary>Records whether a voter is serving. A voter that is not serving is replaced at once, but may become a voter again later.</summary>
-    private void Record(AcceptorId voter, long now, bool serves)
+    private void Record(AcceptorId voter, long now, bool isServing)
     {
-        if (serves)
+        if (isServing)
         {
-            _watch.SetServing(voter);
+            _health.SetServing(voter);
         }
         else
         {
-            _watch.SetMissing(voter, now, TimeSpan.Zero);
+            _health.SetMissing(voter, now, TimeSpan.Zero);
         }
     }
 }

@@ -20,8 +20,8 @@ internal sealed class VoterShutdown(VoterTiming timing)
     private readonly HashSet<AcceptorId> _leaving = [];
     private RegisterId _register;
     private ulong _tag = FirstTag;
-    private bool _isSecond;
-    private long _endsAt;
+    private bool _isSecondQuery;
+    private long _deadline;
 
     /// <summary>The time of the next check.</summary>
     public long NextDeadline { get; private set; }
@@ -49,18 +49,18 @@ internal sealed class VoterShutdown(VoterTiming timing)
     {
         if (register != _register)
         {
-            (_register, _isSecond, _endsAt, NextDeadline) = (register, false, now + timing.ShutdownCheckTimeout.Ticks, now);
+            (_register, _isSecondQuery, _deadline, NextDeadline) = (register, false, now + timing.ShutdownCheckTimeout.Ticks, now);
             _staying.Clear();
             _leaving.Clear();
         }
 
-        if (others.Count(acceptor => !IsLeaving(acceptor)) < needed || now >= _endsAt)
+        if (others.Count(acceptor => !IsLeaving(acceptor)) < needed || now >= _deadline)
         {
             return false;
         }
 
         var areEnough = _staying.Count >= needed;
-        if (areEnough && _isSecond)
+        if (areEnough && _isSecondQuery)
         {
             return true;
         }
@@ -68,10 +68,10 @@ internal sealed class VoterShutdown(VoterTiming timing)
         if (now >= NextDeadline)
         {
             NextDeadline = now + timing.ShutdownCheckPeriod.Ticks;
-            _isSecond = areEnough;
+            _isSecondQuery = areEnough;
             _staying.Clear();
             _tag++;
-            requests.AddRange(others.Select(acceptor => (acceptor.Node, (AcceptorRequest)new Query(Position.Nowhere, WantsDelta: false) { Register = register, To = acceptor, Tag = _tag })));
+            requests.AddRange(others.Select(acceptor => (acceptor.Node, (AcceptorRequest)new Query(Position.None, WantsDelta: false) { Register = register, To = acceptor, Tag = _tag })));
         }
 
         return null;

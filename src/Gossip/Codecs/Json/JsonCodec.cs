@@ -25,7 +25,7 @@ public sealed class JsonCodec : IMessageCodec
     /// <inheritdoc/>
     public void Check<T>(JsonTypeInfo<T>? contract) =>
         new ContractCheck(
-            Known(contract).Options.GetTypeInfo,
+            GetRequiredContract(contract).Options.GetTypeInfo,
             static _ => false,
             static info => JsonSerializer.Deserialize(info.Kind == JsonTypeInfoKind.Dictionary ? "{}"u8 : "[]"u8, info)).Check(typeof(T));
 
@@ -35,7 +35,7 @@ public sealed class JsonCodec : IMessageCodec
         try
         {
             using var writer = new Utf8JsonWriter(output);
-            JsonSerializer.Serialize(writer, value, Known(contract));
+            JsonSerializer.Serialize(writer, value, GetRequiredContract(contract));
         }
         catch (Exception e) when (e is not PayloadException)
         {
@@ -48,14 +48,14 @@ public sealed class JsonCodec : IMessageCodec
     {
         try
         {
-            return JsonSerializer.Deserialize(encoded.Span, Known(contract)) ?? throw new PayloadException($"The payload is null instead of {typeof(T)}.");
+            return JsonSerializer.Deserialize(encoded.Span, GetRequiredContract(contract)) ?? throw new PayloadException($"The payload is null instead of {typeof(T)}.");
         }
         catch (Exception e) when (e is not PayloadException)
         {
-            throw new PayloadException($"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.Message)}", UntrustedText.Fit(e));
+            throw new PayloadException($"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.Message)}", UntrustedText.SafeOrNull(e));
         }
     }
 
-    private static JsonTypeInfo<T> Known<T>(JsonTypeInfo<T>? contract) => PayloadContracts.Complete(contract
+    private static JsonTypeInfo<T> GetRequiredContract<T>(JsonTypeInfo<T>? contract) => PayloadContracts.Complete(contract
         ?? throw new PayloadException($"{typeof(T)} has no contract. Register it with a JsonTypeInfo<{typeof(T).Name}>."));
 }

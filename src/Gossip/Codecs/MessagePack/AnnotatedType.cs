@@ -24,45 +24,45 @@ internal static class AnnotatedType
     /// <exception cref="PayloadException">A member can be written but not read back.</exception>
     public static bool NeedsPrivateAccess(Type type)
     {
-        var hasAllNames = type.GetCustomAttribute<MessagePackObjectAttribute>()?.KeyAsPropertyName == true;
-        var needsIt = false;
+        var usesNamesAsKeys = type.GetCustomAttribute<MessagePackObjectAttribute>()?.KeyAsPropertyName == true;
+        var needsPrivateAccess = false;
         for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
         {
-            foreach (var member in declaring.GetMembers(Declared).Where(member => HasKey(member, hasAllNames) && !IsSetByConstructor(type, member)))
+            foreach (var member in declaring.GetMembers(Declared).Where(member => HasKey(member, usesNamesAsKeys) && !IsSetByConstructor(type, member)))
             {
-                needsIt |= member switch
+                needsPrivateAccess |= member switch
                 {
-                    FieldInfo { IsInitOnly: true } => throw Lost(member),
+                    FieldInfo { IsInitOnly: true } => throw CreateNoSetterException(member),
                     FieldInfo field => !field.IsPublic,
                     PropertyInfo { SetMethod: { } setter } => !setter.IsPublic,
-                    PropertyInfo { GetMethod: { } getter } => LostField.IsReturnedBy(getter) ? throw Lost(member) : false,
+                    PropertyInfo { GetMethod: { } getter } => LostField.ReturnsField(getter) ? throw CreateNoSetterException(member) : false,
                     _ => false,
                 };
             }
         }
 
-        return needsIt;
+        return needsPrivateAccess;
     }
 
     /// <summary>
     /// Gets the runtime types that the generated formatter of a declared type writes without losing members. Returns null for a sealed type, which has no
     /// derived types to check.
     /// </summary>
-    public static Type[]? Whole(Type type) =>
+    public static Type[]? GetLosslessTypes(Type type) =>
         type.IsSealed ? null
         : type.GetCustomAttributes<UnionAttribute>().Select(static union => union.SubType).ToArray() is { Length: > 0 } union ? union
         : [type];
 
-    /// <summary>Creates the exception for an object whose type is not among those that <see cref="Whole"/> returns.</summary>
-    public static PayloadException Unknown(Type declared, Type actual)
+    /// <summary>Creates the exception for an object whose type is not among those that <see cref="GetLosslessTypes"/> returns.</summary>
+    public static PayloadException CreateDerivedTypeException(Type declared, Type actual)
     {
-        var next = declared.GetCustomAttributes<UnionAttribute>().Select(static union => union.Key + 1).DefaultIfEmpty().Max();
+        var nextKey = declared.GetCustomAttributes<UnionAttribute>().Select(static union => union.Key + 1).DefaultIfEmpty().Max();
         return new PayloadException(
-            $"{actual} is sent as its base type {declared}, and would lose its members. Add [Union({next}, typeof({actual.Name}))] to {declared.Name}, which must be abstract. Alternatively, register {actual.Name} and send the object as that type.");
+            $"{actual} is sent as its base type {declared}, and would lose its members. Add [Union({nextKey}, typeof({actual.Name}))] to {declared.Name}, which must be abstract. Alternatively, register {actual.Name} and send the object as that type.");
     }
 
-    private static bool HasKey(MemberInfo member, bool hasAllNames) => member.IsDefined(typeof(KeyAttribute))
-        || (hasAllNames && member is PropertyInfo { GetMethod.IsPublic: true } or FieldInfo { IsPublic: true } && !member.IsDefined(typeof(IgnoreMemberAttribute)));
+    private static bool HasKey(MemberInfo member, bool usesNamesAsKeys) => member.IsDefined(typeof(KeyAttribute))
+        || (usesNamesAsKeys && member is PropertyInfo { GetMethod.IsPublic: true } or FieldInfo { IsPublic: true } && !member.IsDefined(typeof(IgnoreMemberAttribute)));
 
     /// <summary>
     /// Whether a constructor may set a member. MessagePack-CSharp matches a parameter to a member by name, or by comparing its position with the member's
@@ -71,6 +71,6 @@ internal static class AnnotatedType
     private static bool IsSetByConstructor(Type type, MemberInfo member) => type.GetConstructors().SelectMany(static constructor => constructor.GetParameters()).Any(parameter =>
         string.Equals(parameter.Name, member.Name, StringComparison.OrdinalIgnoreCase) || parameter.Position == member.GetCustomAttribute<KeyAttribute>()?.IntKey);
 
-    private static PayloadException Lost(MemberInfo member) =>
+    private static PayloadException CreateNoSetterException(MemberInfo member) =>
         new($"the receiver cannot set {member.Name}. Add a setter to it, or a public constructor with a parameter for it");
 }

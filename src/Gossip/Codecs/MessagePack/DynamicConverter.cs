@@ -17,7 +17,7 @@ internal sealed class DynamicConverter(MessagePackContracts contracts) : Message
         }
         else
         {
-            contracts.Find(value.GetType()).WriteObject(ref writer, value);
+            contracts.GetConverter(value.GetType()).WriteObject(ref writer, value);
         }
     }
 

@@ -13,7 +13,7 @@ internal sealed class JsonElementConverter : MessagePackConverter
 {
     internal override Type Type => typeof(JsonElement);
 
-    internal override bool TakesNil => true;
+    internal override bool AcceptsNil => true;
 
     internal override void WriteObject(ref MessagePackWriter writer, object value) => Write(ref writer, (JsonElement)value);
 

@@ -10,7 +10,7 @@ internal sealed class JsonValueConverter(JsonTypeInfo info) : MessagePackConvert
 
     internal override Type Type => info.Type;
 
-    internal override bool TakesNil => true;
+    internal override bool AcceptsNil => true;
 
     internal override bool FollowsContract => true;
 

@@ -30,8 +30,8 @@ internal sealed class MapConverter<TKey, TValue>(Type type, MessagePackSlot key,
         Dictionary<TKey, TValue> pairs = new(key.Comparer<TKey>());
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
-            var name = key.Read<TKey>(ref reader) ?? throw reader.Error("the key of a map is nil");
-            pairs[name] = value.Read<TValue>(ref reader)!;
+            var entryKey = key.Read<TKey>(ref reader) ?? throw reader.Error("the key of a map is nil");
+            pairs[entryKey] = value.Read<TValue>(ref reader)!;
         }
 
         reader.Leave();
@@ -48,7 +48,7 @@ internal sealed class BoxedMapConverter(Type type, MessagePackSlot key, MessageP
 
     internal override void WriteObject(ref MessagePackWriter writer, object map)
     {
-        var pairs = map as IDictionary ?? throw Unreadable();
+        var pairs = map as IDictionary ?? throw CreateUnsupportedException();
         writer.Enter();
         writer.WriteMapHeader(pairs.Count);
         foreach (DictionaryEntry pair in pairs)
@@ -62,18 +62,18 @@ internal sealed class BoxedMapConverter(Type type, MessagePackSlot key, MessageP
 
     internal override object ReadObject(ref MessagePackReader reader)
     {
-        var pairs = create?.Invoke() as IDictionary ?? throw Unreadable();
+        var pairs = create?.Invoke() as IDictionary ?? throw CreateUnsupportedException();
         reader.Enter();
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
-            var name = key.ReadObject(ref reader) ?? throw reader.Error("the key of a map is nil");
-            pairs[name] = value.ReadObject(ref reader);
+            var entryKey = key.ReadObject(ref reader) ?? throw reader.Error("the key of a map is nil");
+            pairs[entryKey] = value.ReadObject(ref reader);
         }
 
         reader.Leave();
         return pairs;
     }
 
-    private PayloadException Unreadable() =>
+    private PayloadException CreateUnsupportedException() =>
         MessagePackContracts.Unsupported(type, "native AOT supports only Dictionary and types that implement IDictionary for these keys and values");
 }

@@ -10,21 +10,21 @@ namespace Gossip.Codecs;
 internal abstract class MapConverterFactory
 {
     /// <summary>The pairs of key and value types whose generic code is precompiled for native AOT; see <see cref="SequenceConverterFactory"/>.</summary>
-    private static readonly FrozenSet<(Type, Type)> Made =
+    private static readonly FrozenSet<(Type, Type)> PrecompiledTypes =
     [
-        Root<string, string>(), Root<string, bool>(), Root<string, int>(), Root<string, long>(), Root<string, double>(), Root<string, decimal>(), Root<string, Guid>(), Root<string, DateTime>(),
-        Root<string, DateTimeOffset>(), Root<int, string>(), Root<int, int>(), Root<long, string>(), Root<long, long>(), Root<Guid, string>(),
+        Precompile<string, string>(), Precompile<string, bool>(), Precompile<string, int>(), Precompile<string, long>(), Precompile<string, double>(), Precompile<string, decimal>(), Precompile<string, Guid>(), Precompile<string, DateTime>(),
+        Precompile<string, DateTimeOffset>(), Precompile<int, string>(), Precompile<int, int>(), Precompile<long, string>(), Precompile<long, long>(), Precompile<Guid, string>(),
     ];
 
     public static MapConverterFactory For(Type key, Type value) =>
-        RuntimeFeature.IsDynamicCodeSupported || Made.Contains((SequenceConverterFactory.Shared(key), SequenceConverterFactory.Shared(value))) ? MakeFor(key, value) : new BoxedMapConverterFactory();
+        RuntimeFeature.IsDynamicCodeSupported || PrecompiledTypes.Contains((SequenceConverterFactory.GetCanonicalType(key), SequenceConverterFactory.GetCanonicalType(value))) ? CreateGenericFactory(key, value) : new BoxedMapConverterFactory();
 
-    public abstract MessagePackConverter Make(JsonTypeInfo info, MessagePackSlot key, MessagePackSlot value);
+    public abstract MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot key, MessagePackSlot value);
 
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Only called where code can be generated at run time, or is precompiled.")]
-    private static MapConverterFactory MakeFor(Type key, Type value) => (MapConverterFactory)Activator.CreateInstance(typeof(MapConverterFactory<,>).MakeGenericType(key, value))!;
+    private static MapConverterFactory CreateGenericFactory(Type key, Type value) => (MapConverterFactory)Activator.CreateInstance(typeof(MapConverterFactory<,>).MakeGenericType(key, value))!;
 
-    private static (Type Key, Type Value) Root<TKey, TValue>()
+    private static (Type Key, Type Value) Precompile<TKey, TValue>()
         where TKey : notnull
     {
         _ = new MapConverterFactory<TKey, TValue>();
@@ -35,14 +35,14 @@ internal abstract class MapConverterFactory
 /// <summary>Creates converters that box their keys and values.</summary>
 internal sealed class BoxedMapConverterFactory : MapConverterFactory
 {
-    public override MessagePackConverter Make(JsonTypeInfo info, MessagePackSlot key, MessagePackSlot value) => new BoxedMapConverter(info.Type, key, value, info.CreateObject);
+    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot key, MessagePackSlot value) => new BoxedMapConverter(info.Type, key, value, info.CreateObject);
 }
 
 /// <summary>Creates generic converters for all dictionaries that can be built from a <see cref="Dictionary{TKey, TValue}"/>.</summary>
 internal sealed class MapConverterFactory<TKey, TValue> : MapConverterFactory
     where TKey : notnull
 {
-    public override MessagePackConverter Make(JsonTypeInfo info, MessagePackSlot key, MessagePackSlot value) => new MapConverter<TKey, TValue>(info.Type, key, value, Builder(info));
+    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot key, MessagePackSlot value) => new MapConverter<TKey, TValue>(info.Type, key, value, Builder(info));
 
     private static Func<Dictionary<TKey, TValue>, object> Builder(JsonTypeInfo info)
     {
@@ -54,9 +54,9 @@ internal sealed class MapConverterFactory<TKey, TValue> : MapConverterFactory
             : _ => throw MessagePackContracts.Unsupported(type, "it is not a known dictionary type, and has no public constructor without parameters");
     }
 
-    private static IDictionary<TKey, TValue> Fill(Type type, object made, Dictionary<TKey, TValue> pairs)
+    private static IDictionary<TKey, TValue> Fill(Type type, object instance, Dictionary<TKey, TValue> pairs)
     {
-        if (made is not IDictionary<TKey, TValue> dictionary)
+        if (instance is not IDictionary<TKey, TValue> dictionary)
         {
             throw MessagePackContracts.Unsupported(type, "it does not implement IDictionary");
         }

@@ -20,8 +20,8 @@ namespace Gossip;
 /// </remarks>
 public sealed class MessagePackCodec : IMessageCodec
 {
-    private readonly FrozenDictionary<Type, MessagePackConverter> _own;
-    private readonly MessagePackSerializerOptions? _format;
+    private readonly FrozenDictionary<Type, MessagePackConverter> _customConverters;
+    private readonly MessagePackSerializerOptions? _serializerOptions;
     private readonly ConditionalWeakTable<JsonSerializerOptions, MessagePackContracts> _contracts = [];
     private readonly ConditionalWeakTable<JsonTypeInfo, MessagePackSlot> _roots = [];
     private readonly MessagePackContracts _withoutContract;
@@ -35,18 +35,18 @@ public sealed class MessagePackCodec : IMessageCodec
     {
         ArgumentNullException.ThrowIfNull(converters);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxDepth, 1);
-        Dictionary<Type, MessagePackConverter> own = [];
+        Dictionary<Type, MessagePackConverter> customConverters = [];
         foreach (var converter in converters)
         {
-            if (!own.TryAdd(converter.Type, converter))
+            if (!customConverters.TryAdd(converter.Type, converter))
             {
                 throw new ArgumentException($"There are two converters for {converter.Type}. Remove one of them.", nameof(converters));
             }
         }
 
-        _own = own.ToFrozenDictionary();
+        _customConverters = customConverters.ToFrozenDictionary();
         _maxDepth = maxDepth;
-        _withoutContract = new MessagePackContracts(null, _own, null, maxDepth);
+        _withoutContract = new MessagePackContracts(null, _customConverters, null, maxDepth);
     }
 
     /// <summary>
@@ -60,10 +60,10 @@ public sealed class MessagePackCodec : IMessageCodec
     public MessagePackCodec(MessagePackSerializerOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        _own = FrozenDictionary<Type, MessagePackConverter>.Empty;
-        _format = options;
-        _maxDepth = UntrustedPayloads.Security(options, MessagePackWriter.DefaultMaxDepth).MaximumObjectGraphDepth;
-        _withoutContract = new MessagePackContracts(null, _own, options, _maxDepth);
+        _customConverters = FrozenDictionary<Type, MessagePackConverter>.Empty;
+        _serializerOptions = options;
+        _maxDepth = UntrustedPayloads.GetSecurity(options, MessagePackWriter.DefaultMaxDepth).MaximumObjectGraphDepth;
+        _withoutContract = new MessagePackContracts(null, _customConverters, options, _maxDepth);
     }
 
     /// <summary>Gets the default codec, which has no custom converters or options.</summary>
@@ -76,7 +76,7 @@ public sealed class MessagePackCodec : IMessageCodec
     public string Name => "messagepack";
 
     /// <inheritdoc/>
-    public void Check<T>(JsonTypeInfo<T>? contract) => Contracts(contract).Check(typeof(T));
+    public void Check<T>(JsonTypeInfo<T>? contract) => GetContracts(contract).Check(typeof(T));
 
     /// <inheritdoc/>
     public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract)
@@ -84,16 +84,16 @@ public sealed class MessagePackCodec : IMessageCodec
         try
         {
             // The first condition lets the native compiler remove MessagePackSerializer, which it would otherwise warn about.
-            if (!RuntimeFeature.IsDynamicCodeSupported || _format is null)
+            if (!RuntimeFeature.IsDynamicCodeSupported || _serializerOptions is null)
             {
-                var root = Root(contract);
+                var root = GetRootSlot(contract);
                 var writer = new MessagePackWriter(output, _maxDepth);
                 root.Write(ref writer, value);
                 writer.Flush();
             }
             else
             {
-                MessagePackSerializer.Serialize(output, value, Contracts(contract).Format);
+                MessagePackSerializer.Serialize(output, value, GetContracts(contract).SerializerOptions);
             }
         }
         catch (Exception e) when (e is not PayloadException)
@@ -109,20 +109,20 @@ public sealed class MessagePackCodec : IMessageCodec
         T? value;
         try
         {
-            if (!RuntimeFeature.IsDynamicCodeSupported || _format is null)
+            if (!RuntimeFeature.IsDynamicCodeSupported || _serializerOptions is null)
             {
                 UntrustedPayloads.CheckMemory(reader.Inner, encoded.Length);
-                value = Root(contract).Read<T>(ref reader);
+                value = GetRootSlot(contract).Read<T>(ref reader);
             }
             else
             {
-                value = MessagePackSerializer.Deserialize<T>(ref reader.Inner, Contracts(contract).Format);
+                value = MessagePackSerializer.Deserialize<T>(ref reader.Inner, GetContracts(contract).SerializerOptions);
             }
         }
         catch (Exception e) when (e is not PayloadException)
         {
             // The exception can come from MessagePack-CSharp, or from the object's constructor or property setters.
-            throw e.GetBaseException() as PayloadException ?? new PayloadException($"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.GetBaseException().Message)}", UntrustedText.Fit(e));
+            throw e.GetBaseException() as PayloadException ?? new PayloadException($"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.GetBaseException().Message)}", UntrustedText.SafeOrNull(e));
         }
 
         return !reader.End ? throw new PayloadException($"The payload has more bytes after its value, which ends at byte {reader.Position}.")
@@ -174,21 +174,21 @@ public sealed class MessagePackCodec : IMessageCodec
         }
         catch (Exception e) when (e is not PayloadException)
         {
-            throw new PayloadException($"The payload is not valid MessagePack: {UntrustedText.Clean(e.Message)}", UntrustedText.Fit(e));
+            throw new PayloadException($"The payload is not valid MessagePack: {UntrustedText.Clean(e.Message)}", UntrustedText.SafeOrNull(e));
         }
     }
 
-    private MessagePackContracts Contracts(JsonTypeInfo? contract) => contract is null
+    private MessagePackContracts GetContracts(JsonTypeInfo? contract) => contract is null
         ? _withoutContract
-        : _contracts.GetValue(contract.Options, options => new MessagePackContracts(options, _own, _format, _maxDepth));
+        : _contracts.GetValue(contract.Options, options => new MessagePackContracts(options, _customConverters, _serializerOptions, _maxDepth));
 
-    private MessagePackSlot Root<T>(JsonTypeInfo<T>? contract) =>
-        contract is not null && _roots.TryGetValue(contract, out var root) ? root : FindRoot(contract);
+    private MessagePackSlot GetRootSlot<T>(JsonTypeInfo<T>? contract) =>
+        contract is not null && _roots.TryGetValue(contract, out var root) ? root : GetOrCreateRootSlot(contract);
 
     /// <summary>
-    /// Gets or creates the slot for a payload's top-level value. This is separate from <see cref="Root"/> so that the closure is not allocated on every call.
+    /// Gets or creates the slot for a payload's top-level value. This is separate from <see cref="GetRootSlot"/> so that the closure is not allocated on every call.
     /// </summary>
-    private MessagePackSlot FindRoot<T>(JsonTypeInfo<T>? contract) => contract is null
-        ? _withoutContract.Root(typeof(T))
-        : _roots.GetValue(contract, found => Contracts(found).Root(typeof(T)));
+    private MessagePackSlot GetOrCreateRootSlot<T>(JsonTypeInfo<T>? contract) => contract is null
+        ? _withoutContract.GetRootSlot(typeof(T))
+        : _roots.GetValue(contract, found => GetContracts(found).GetRootSlot(typeof(T)));
 }

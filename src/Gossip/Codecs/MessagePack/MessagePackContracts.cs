@@ -18,56 +18,56 @@ namespace Gossip.Codecs;
 /// </summary>
 internal sealed class MessagePackContracts : IFormatterResolver
 {
-    private readonly JsonSerializerOptions? _options;
-    private readonly IReadOnlyDictionary<Type, MessagePackConverter> _own;
+    private readonly JsonSerializerOptions? _jsonOptions;
+    private readonly IReadOnlyDictionary<Type, MessagePackConverter> _customConverters;
     private readonly IFormatterResolver? _resolver;
-    private readonly MessagePackSerializerOptions? _format;
+    private readonly MessagePackSerializerOptions? _userSerializerOptions;
     private readonly ConcurrentDictionary<Type, MessagePackConverter> _converters = new();
     private readonly ConcurrentDictionary<Type, MessagePackSlot> _roots = new();
     private readonly ConcurrentDictionary<Type, object> _formatters = new();
     private readonly int _maxDepth;
 
     /// <summary>Creates the contracts for one set of JSON options.</summary>
-    /// <param name="options">The options that supply the JSON contracts; null for types that need no contract.</param>
-    /// <param name="own">The user's converters.</param>
-    /// <param name="format">The user's MessagePack-CSharp options, including their resolver, or null.</param>
+    /// <param name="jsonOptions">The options that supply the JSON contracts; null for types that need no contract.</param>
+    /// <param name="customConverters">The user's converters.</param>
+    /// <param name="serializerOptions">The user's MessagePack-CSharp options, including their resolver, or null.</param>
     /// <param name="maxDepth">The largest depth of nested objects.</param>
-    public MessagePackContracts(JsonSerializerOptions? options, IReadOnlyDictionary<Type, MessagePackConverter> own, MessagePackSerializerOptions? format, int maxDepth)
+    public MessagePackContracts(JsonSerializerOptions? jsonOptions, IReadOnlyDictionary<Type, MessagePackConverter> customConverters, MessagePackSerializerOptions? serializerOptions, int maxDepth)
     {
-        _options = options is null ? null : PayloadContracts.Complete(options);
-        _own = own;
-        _resolver = format?.Resolver;
+        _jsonOptions = jsonOptions is null ? null : PayloadContracts.Complete(jsonOptions);
+        _customConverters = customConverters;
+        _resolver = serializerOptions?.Resolver;
         _maxDepth = maxDepth;
-        _format = format;
+        _userSerializerOptions = serializerOptions;
     }
 
     /// <summary>
     /// The options for MessagePack-CSharp formatters. They are created on first use, because creating them is slow and most nodes never need them.
     /// </summary>
-    public MessagePackSerializerOptions Format => field ??= (_format ?? new MessagePackSerializerOptions(this)).WithResolver(this).WithSecurity(Security);
+    public MessagePackSerializerOptions SerializerOptions => field ??= (_userSerializerOptions ?? new MessagePackSerializerOptions(this)).WithResolver(this).WithSecurity(Security);
 
-    private MessagePackSecurity Security => field ??= UntrustedPayloads.Security(_format, _maxDepth);
+    private MessagePackSecurity Security => field ??= UntrustedPayloads.GetSecurity(_userSerializerOptions, _maxDepth);
 
     /// <summary>Gets a comparer for the keys of one received collection. It withstands keys that an attacker chose for their equal hash codes.</summary>
     /// <remarks>Under native AOT it avoids MessagePack-CSharp's comparers, whose reflection would cause warnings in every user's build.</remarks>
     public IEqualityComparer<T> KeyComparer<T>() => RuntimeFeature.IsDynamicCodeSupported ? Security.GetEqualityComparer<T>() : CollisionGuard<T>.Create();
 
     /// <summary>Gets the JSON contract of a type.</summary>
-    public JsonTypeInfo ContractOf(Type type) => _options?.GetTypeInfo(type) ?? throw new PayloadException($"{type} has no contract. Register it with a JsonTypeInfo<{type.Name}>.");
+    public JsonTypeInfo ContractOf(Type type) => _jsonOptions?.GetTypeInfo(type) ?? throw new PayloadException($"{type} has no contract. Register it with a JsonTypeInfo<{type.Name}>.");
 
-    public MessagePackSlot Root(Type type) => _roots.TryGetValue(type, out var root) ? root : _roots.GetOrAdd(type, static (type, contracts) => new MessagePackSlot(contracts, type), this);
+    public MessagePackSlot GetRootSlot(Type type) => _roots.TryGetValue(type, out var root) ? root : _roots.GetOrAdd(type, static (type, contracts) => new MessagePackSlot(contracts, type), this);
 
     /// <summary>Gets the converter of a type, which must not be a nullable value type.</summary>
-    public MessagePackConverter Find(Type type) => _converters.TryGetValue(type, out var converter) ? converter : _converters.GetOrAdd(type, static (type, contracts) => contracts.Build(type), this);
+    public MessagePackConverter GetConverter(Type type) => _converters.TryGetValue(type, out var converter) ? converter : _converters.GetOrAdd(type, static (type, contracts) => contracts.Build(type), this);
 
     /// <summary>Refuses a type whose objects can be written but not read back.</summary>
-    public void Check(Type type) => new ContractCheck(ContractOf, known => !Find(known).FollowsContract, ReadEmpty).Check(type);
+    public void Check(Type type) => new ContractCheck(ContractOf, candidate => !GetConverter(candidate).FollowsContract, ReadEmpty).Check(type);
 
     public IMessagePackFormatter<T> GetFormatter<T>() =>
-        (IMessagePackFormatter<T>)_formatters.GetOrAdd(typeof(T), static (type, contracts) => new ContractFormatter<T>(contracts.Root(type), contracts._maxDepth), this);
+        (IMessagePackFormatter<T>)_formatters.GetOrAdd(typeof(T), static (type, contracts) => new ContractFormatter<T>(contracts.GetRootSlot(type), contracts._maxDepth), this);
 
-    public static PayloadException Unsupported(Type type, string why, Exception? inner = null) => new(
-        $"{type} cannot be written as MessagePack: {why}. Add a MessagePackConverter for it to the MessagePackCodec, or register the message with JsonCodec.Default.", inner);
+    public static PayloadException Unsupported(Type type, string reason, Exception? inner = null) => new(
+        $"{type} cannot be written as MessagePack: {reason}. Add a MessagePackConverter for it to the MessagePackCodec, or register the message with JsonCodec.Default.", inner);
 
     /// <summary>Whether the type has MessagePack-CSharp attributes.</summary>
     private static bool IsAnnotated(Type type) =>
@@ -75,7 +75,7 @@ internal sealed class MessagePackContracts : IFormatterResolver
 
     private MessagePackConverter Build(Type type)
     {
-        if (_own.TryGetValue(type, out var converter) || (converter = FindInLibrary(type)) is not null || (converter = Scalars.Find(type)) is not null)
+        if (_customConverters.TryGetValue(type, out var converter) || (converter = FindFormatterConverter(type)) is not null || (converter = Scalars.Find(type)) is not null)
         {
             return converter;
         }
@@ -109,19 +109,19 @@ internal sealed class MessagePackContracts : IFormatterResolver
     {
         byte[] empty = [info.Kind == JsonTypeInfoKind.Dictionary ? MessagePackCode.MinFixMap : MessagePackCode.MinFixArray];
         var reader = new MessagePackReader(new MessagePack.MessagePackReader(empty), _maxDepth);
-        Find(info.Type).ReadObject(ref reader);
+        GetConverter(info.Type).ReadObject(ref reader);
     }
 
     private MessagePackConverter Build(JsonTypeInfo info) => info.Kind switch
     {
         JsonTypeInfoKind.Object when info.PolymorphismOptions is not null => new PolymorphicConverter(info, this),
         JsonTypeInfoKind.Object => new ObjectConverter(info, this),
-        JsonTypeInfoKind.Enumerable => SequenceConverterFactory.For(info.ElementType!).Make(info, new MessagePackSlot(this, info.ElementType!)),
-        JsonTypeInfoKind.Dictionary => MapConverterFactory.For(info.KeyType!, info.ElementType!).Make(info, new MessagePackSlot(this, info.KeyType!), new MessagePackSlot(this, info.ElementType!)),
+        JsonTypeInfoKind.Enumerable => SequenceConverterFactory.For(info.ElementType!).CreateConverter(info, new MessagePackSlot(this, info.ElementType!)),
+        JsonTypeInfoKind.Dictionary => MapConverterFactory.For(info.KeyType!, info.ElementType!).CreateConverter(info, new MessagePackSlot(this, info.KeyType!), new MessagePackSlot(this, info.ElementType!)),
         _ => new JsonValueConverter(info),
     };
 
-    private MessagePackConverter? FindInLibrary(Type type)
+    private MessagePackConverter? FindFormatterConverter(Type type)
     {
         var isAnnotated = IsAnnotated(type);
         if (_resolver is null && !isAnnotated)
@@ -152,18 +152,18 @@ internal sealed class MessagePackContracts : IFormatterResolver
             return null;
         }
 
-        Type[]? whole = null;
+        Type[]? losslessTypes = null;
         if (AnnotatedType.IsGenerated(formatter))
         {
             formatter = IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type) ? StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)! : formatter;
-            whole = AnnotatedType.Whole(type);
+            losslessTypes = AnnotatedType.GetLosslessTypes(type);
         }
 
-        var byName = HasNumbers(type) ? new Lazy<MessagePackConverter>(() => new ObjectConverter(ContractOf(type), this)) : null;
-        return (MessagePackConverter)Activator.CreateInstance(typeof(FormatterConverter<>).MakeGenericType(type), formatter, Format, byName, whole)!;
+        var mapFallback = HasIntegerKeys(type) ? new Lazy<MessagePackConverter>(() => new ObjectConverter(ContractOf(type), this)) : null;
+        return (MessagePackConverter)Activator.CreateInstance(typeof(FormatterConverter<>).MakeGenericType(type), formatter, SerializerOptions, mapFallback, losslessTypes)!;
     }
 
     /// <summary>Whether the type's members have integer keys, in which case MessagePack-CSharp writes it as an array.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only called where code can be generated at run time, which is not possible in trimmed programs.")]
-    private static bool HasNumbers(Type type) => type.GetMembers().Any(static member => member.GetCustomAttribute<KeyAttribute>()?.IntKey is not null);
+    private static bool HasIntegerKeys(Type type) => type.GetMembers().Any(static member => member.GetCustomAttribute<KeyAttribute>()?.IntKey is not null);
 }

@@ -12,7 +12,7 @@ public abstract class MessagePackConverter
     /// <summary>
     /// Whether the converter accepts nil for a non-nullable value type, as for a JSON element that holds null. Otherwise nil is an error for such a type.
     /// </summary>
-    internal virtual bool TakesNil => false;
+    internal virtual bool AcceptsNil => false;
 
     /// <summary>Whether the converter writes the members of the type's JSON contract.</summary>
     internal virtual bool FollowsContract => false;
@@ -20,7 +20,7 @@ public abstract class MessagePackConverter
     /// <summary>Writes a value that is not null.</summary>
     internal abstract void WriteObject(ref MessagePackWriter writer, object value);
 
-    /// <summary>Reads a value. The value is not nil unless <see cref="TakesNil"/> is true.</summary>
+    /// <summary>Reads a value. The value is not nil unless <see cref="AcceptsNil"/> is true.</summary>
     internal abstract object ReadObject(ref MessagePackReader reader);
 }
 

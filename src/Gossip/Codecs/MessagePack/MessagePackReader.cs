@@ -38,7 +38,7 @@ public ref struct MessagePackReader
         _maxDepth = maxDepth;
     }
 
-    private delegate T Reading<T>(scoped ref MessagePack.MessagePackReader reader)
+    private delegate T ReadFunc<T>(scoped ref MessagePack.MessagePackReader reader)
         where T : allows ref struct;
 
     /// <summary>Gets the number of bytes that were read.</summary>
@@ -49,7 +49,7 @@ public ref struct MessagePackReader
 
     /// <summary>Gets the type of the next value.</summary>
     /// <exception cref="PayloadException">All bytes were read, or the next byte does not begin a value.</exception>
-    public MessagePackType NextType => Inner.End ? throw Ended() : Inner.NextMessagePackType switch
+    public MessagePackType NextType => Inner.End ? throw EndOfInputError() : Inner.NextMessagePackType switch
     {
         MessagePack.MessagePackType.Integer => MessagePackType.Integer,
         MessagePack.MessagePackType.String => MessagePackType.String,
@@ -66,12 +66,12 @@ public ref struct MessagePackReader
     /// <summary>Whether the next value is nil. False at the end of the input.</summary>
     internal bool IsNil => !Inner.End && Inner.IsNil;
 
-    internal bool IsText => !Inner.End && Inner.NextMessagePackType == MessagePack.MessagePackType.String;
+    internal bool IsString => !Inner.End && Inner.NextMessagePackType == MessagePack.MessagePackType.String;
 
     /// <summary>Reads the next value if it is nil.</summary>
     /// <returns>Whether it was nil.</returns>
     /// <exception cref="PayloadException">All bytes were read.</exception>
-    public bool TryReadNil() => Inner.End ? throw Ended() : Inner.TryReadNil();
+    public bool TryReadNil() => Inner.End ? throw EndOfInputError() : Inner.TryReadNil();
 
     /// <summary>Reads a boolean.</summary>
     /// <returns>The value.</returns>
@@ -96,7 +96,7 @@ public ref struct MessagePackReader
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException)
         {
-            throw Explain(start, MessagePackType.Integer, e);
+            throw TranslateException(start, MessagePackType.Integer, e);
         }
     }
 
@@ -147,12 +147,12 @@ public ref struct MessagePackReader
     /// many nested arrays can declare that many elements.
     /// </returns>
     /// <exception cref="PayloadException">The next value has another type, or there are not enough bytes for its elements.</exception>
-    public int ReadArrayHeader() => Read(MessagePackType.Array, static (scoped ref reader) => Counted(reader.ReadArrayHeader()));
+    public int ReadArrayHeader() => Read(MessagePackType.Array, static (scoped ref reader) => ValidateCount(reader.ReadArrayHeader()));
 
     /// <summary>Reads the header of a map. The caller must then read each key, followed by its value.</summary>
     /// <returns>The number of pairs. As with <see cref="ReadArrayHeader"/>, do not allocate memory for them in advance.</returns>
     /// <exception cref="PayloadException">The next value has another type, or there are not enough bytes for its pairs.</exception>
-    public int ReadMapHeader() => Read(MessagePackType.Map, static (scoped ref reader) => Counted(reader.ReadMapHeader()));
+    public int ReadMapHeader() => Read(MessagePackType.Map, static (scoped ref reader) => ValidateCount(reader.ReadMapHeader()));
 
     /// <summary>Reads an extension value, without a copy.</summary>
     /// <param name="type">The type number of the extension.</param>
@@ -172,8 +172,8 @@ public ref struct MessagePackReader
     {
         var start = Position;
         var bytes = ReadExtension(out var type);
-        return type == ReservedMessagePackExtensionTypeCode.DateTime && TryReadMoment(bytes, out var moment) && moment.Nanoseconds < NanosecondsPerSecond
-            ? moment
+        return type == ReservedMessagePackExtensionTypeCode.DateTime && TryParseTimestamp(bytes, out var timestamp) && timestamp.Nanoseconds < NanosecondsPerSecond
+            ? timestamp
             : throw Error(start, "the extension is not a timestamp");
     }
 
@@ -184,9 +184,9 @@ public ref struct MessagePackReader
     {
         var start = Position;
         var (seconds, nanoseconds) = ReadTimestamp();
-        var first = (DateTime.MinValue.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
-        var last = (DateTime.MaxValue.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
-        return seconds >= first && seconds <= last
+        var minSeconds = (DateTime.MinValue.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
+        var maxSeconds = (DateTime.MaxValue.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
+        return seconds >= minSeconds && seconds <= maxSeconds
             ? DateTime.UnixEpoch.AddTicks((seconds * TimeSpan.TicksPerSecond) + (nanoseconds / TimeSpan.NanosecondsPerTick))
             : throw Error(start, "the timestamp is not in the years 1 to 9999");
     }
@@ -228,26 +228,26 @@ public ref struct MessagePackReader
     internal void Leave() => Inner.Depth--;
 
     /// <summary>Creates the exception for an error at the current position.</summary>
-    internal PayloadException Error(string what, Exception? inner = null) => Error(Position, what, inner);
+    internal PayloadException Error(string reason, Exception? inner = null) => Error(Position, reason, inner);
 
-    private static PayloadException Error(int position, string what, Exception? inner = null) => new($"The MessagePack data cannot be read at byte {position}: {what}.", inner);
+    private static PayloadException Error(int position, string reason, Exception? inner = null) => new($"The MessagePack data cannot be read at byte {position}: {reason}.", inner);
 
     private static ReadOnlySpan<byte> Contiguous(scoped in ReadOnlySequence<byte> bytes) => bytes.IsSingleSegment ? bytes.FirstSpan : bytes.ToArray();
 
-    private static bool TryReadMoment(ReadOnlySpan<byte> bytes, out (long Seconds, uint Nanoseconds) moment)
+    private static bool TryParseTimestamp(ReadOnlySpan<byte> bytes, out (long Seconds, uint Nanoseconds) timestamp)
     {
-        moment = default;
+        timestamp = default;
         switch (bytes.Length)
         {
             case sizeof(uint):
-                moment = (BinaryPrimitives.ReadUInt32BigEndian(bytes), 0);
+                timestamp = (BinaryPrimitives.ReadUInt32BigEndian(bytes), 0);
                 return true;
             case sizeof(ulong):
-                var both = BinaryPrimitives.ReadUInt64BigEndian(bytes);
-                moment = ((long)(both & ((1UL << TimestampSecondsBits) - 1)), (uint)(both >> TimestampSecondsBits));
+                var packed = BinaryPrimitives.ReadUInt64BigEndian(bytes);
+                timestamp = ((long)(packed & ((1UL << TimestampSecondsBits) - 1)), (uint)(packed >> TimestampSecondsBits));
                 return true;
             case Timestamp96Size:
-                moment = (BinaryPrimitives.ReadInt64BigEndian(bytes[sizeof(uint)..]), BinaryPrimitives.ReadUInt32BigEndian(bytes));
+                timestamp = (BinaryPrimitives.ReadInt64BigEndian(bytes[sizeof(uint)..]), BinaryPrimitives.ReadUInt32BigEndian(bytes));
                 return true;
             default:
                 return false;
@@ -255,12 +255,12 @@ public ref struct MessagePackReader
     }
 
     /// <summary>Refuses a count of more than 31 bits, which MessagePack-CSharp returns as a negative number.</summary>
-    private static int Counted(int count) => count >= 0 ? count : throw new EndOfStreamException();
+    private static int ValidateCount(int count) => count >= 0 ? count : throw new EndOfStreamException();
 
-    private PayloadException Ended() => Error("the input ends where a value is expected");
+    private PayloadException EndOfInputError() => Error("the input ends where a value is expected");
 
     /// <summary>Reads a value, and converts MessagePack-CSharp's exceptions to <see cref="PayloadException"/>.</summary>
-    private T Read<T>(MessagePackType expected, Reading<T> read)
+    private T Read<T>(MessagePackType expected, ReadFunc<T> read)
         where T : allows ref struct
     {
         var start = Position;
@@ -270,15 +270,15 @@ public ref struct MessagePackReader
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or ArgumentOutOfRangeException or OverflowException)
         {
-            throw Explain(start, expected, e);
+            throw TranslateException(start, expected, e);
         }
     }
 
-    private PayloadException Explain(int start, MessagePackType expected, Exception inner)
+    private PayloadException TranslateException(int start, MessagePackType expected, Exception inner)
     {
-        var value = new MessagePackReader(new MessagePack.MessagePackReader(Inner.Sequence.Slice(start)), _maxDepth);
-        return value.End ? Error(start, "the input ends where a value is expected", inner)
-            : inner is MessagePackSerializationException ? Error(start, $"{value.NextType} found where {expected} is expected", inner)
+        var valueReader = new MessagePackReader(new MessagePack.MessagePackReader(Inner.Sequence.Slice(start)), _maxDepth);
+        return valueReader.End ? Error(start, "the input ends where a value is expected", inner)
+            : inner is MessagePackSerializationException ? Error(start, $"{valueReader.NextType} found where {expected} is expected", inner)
             : Error(start, "the value is longer than the rest of the input", inner);
     }
 }

@@ -11,7 +11,7 @@ internal sealed class MessagePackSlot(MessagePackContracts contracts, Type type)
 
     private bool MayBeNull => _underlying is not null || !type.IsValueType;
 
-    private MessagePackConverter Converter => _converter ??= contracts.Find(_underlying ?? type);
+    private MessagePackConverter Converter => _converter ??= contracts.GetConverter(_underlying ?? type);
 
     /// <summary>Gets a comparer that resists hash collision attacks, for keys from untrusted payloads.</summary>
     public IEqualityComparer<T> Comparer<T>() => contracts.KeyComparer<T>();
@@ -28,7 +28,7 @@ internal sealed class MessagePackSlot(MessagePackContracts contracts, Type type)
         }
     }
 
-    public object? ReadObject(ref MessagePackReader reader) => IsEmpty(ref reader) ? null : Converter.ReadObject(ref reader);
+    public object? ReadObject(ref MessagePackReader reader) => TryReadNull(ref reader) ? null : Converter.ReadObject(ref reader);
 
     /// <summary>Writes a value as <see cref="WriteObject"/> does, but without boxing if the converter is for exactly <typeparamref name="T"/>.</summary>
     public void Write<T>(ref MessagePackWriter writer, T value)
@@ -45,13 +45,13 @@ internal sealed class MessagePackSlot(MessagePackContracts contracts, Type type)
 
     /// <summary>Reads a value as <see cref="ReadObject"/> does, but without boxing if the converter is for exactly <typeparamref name="T"/>.</summary>
     public T? Read<T>(ref MessagePackReader reader) =>
-        IsEmpty(ref reader) ? default
+        TryReadNull(ref reader) ? default
         : Converter is MessagePackConverter<T> converter ? converter.Read(ref reader)
         : (T)Converter.ReadObject(ref reader);
 
-    private bool IsEmpty(ref MessagePackReader reader)
+    private bool TryReadNull(ref MessagePackReader reader)
     {
-        if (!reader.IsNil || (!MayBeNull && Converter.TakesNil))
+        if (!reader.IsNil || (!MayBeNull && Converter.AcceptsNil))
         {
             return false;
         }

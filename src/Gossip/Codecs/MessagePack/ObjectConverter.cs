@@ -11,37 +11,37 @@ namespace Gossip.Codecs;
 /// </summary>
 internal sealed class ObjectConverter : MessagePackConverter
 {
-    private readonly ObjectProperty[] _written;
-    private readonly ObjectProperty[] _read;
-    private readonly bool _isFixed; // whether every object is written with all properties
+    private readonly ObjectProperty[] _serializedProperties;
+    private readonly ObjectProperty[] _deserializedProperties;
+    private readonly bool _writesAllProperties; // whether every object is written with all properties
     private readonly Func<object>? _create;
     private readonly ConstructorInvoker? _constructor;
     private readonly object?[] _defaults = [];
 
-    private readonly byte[] _typeName = []; // the encoded key and value of the type discriminator; empty if there is none
+    private readonly byte[] _encodedDiscriminator = []; // the encoded key and value of the type discriminator; empty if there is none
 
     /// <summary>Creates the converter of a type.</summary>
     /// <param name="info">The JSON metadata that describes the type's members.</param>
     /// <param name="contracts">Gets the converters of the properties.</param>
-    /// <param name="typeName">
+    /// <param name="discriminator">
     /// The key and the value (a string or a number) of the type discriminator, for a derived type in a polymorphic hierarchy; otherwise null.
     /// </param>
-    public ObjectConverter(JsonTypeInfo info, MessagePackContracts contracts, (string Key, object Name)? typeName = null)
+    public ObjectConverter(JsonTypeInfo info, MessagePackContracts contracts, (string Key, object Name)? discriminator = null)
     {
         Type = info.Type;
-        if (typeName is { } pair)
+        if (discriminator is { } pair)
         {
-            _typeName = Encode(pair.Key, pair.Name);
+            _encodedDiscriminator = EncodeDiscriminator(pair.Key, pair.Name);
         }
 
         ObjectProperty[] properties = [.. info.Properties.Select(property => new ObjectProperty(property, contracts))];
-        _written = [.. properties.Where(static property => property.CanWrite)];
-        _read = [.. properties.Where(static property => property.CanRead)];
-        _isFixed = !Array.Exists(_written, static property => property.IsOptional);
+        _serializedProperties = [.. properties.Where(static property => property.CanSerialize)];
+        _deserializedProperties = [.. properties.Where(static property => property.CanDeserialize)];
+        _writesAllProperties = !Array.Exists(_serializedProperties, static property => property.IsOptional);
         _create = info.CreateObject;
         if (_create is null && info is { ConstructorAttributeProvider: null, Type.IsValueType: true })
         {
-            _create = () => Empty(info.Type); // source-generated contracts have no constructor for a structure that declares none
+            _create = () => CreateUninitialized(info.Type); // source-generated contracts have no constructor for a structure that declares none
         }
 
         if (_create is null && info.ConstructorAttributeProvider is ConstructorInfo constructor)
@@ -57,19 +57,19 @@ internal sealed class ObjectConverter : MessagePackConverter
 
     internal override void WriteObject(ref MessagePackWriter writer, object value)
     {
-        PayloadContracts.RefuseDerived(Type, value);
+        PayloadContracts.ThrowIfDerived(Type, value);
         writer.Enter();
-        if (_isFixed)
+        if (_writesAllProperties)
         {
-            WriteHeader(ref writer, _written.Length);
-            foreach (var property in _written)
+            WriteHeader(ref writer, _serializedProperties.Length);
+            foreach (var property in _serializedProperties)
             {
                 property.Write(ref writer, property.Get(value));
             }
         }
         else
         {
-            WriteWanted(ref writer, value);
+            WriteFilteredProperties(ref writer, value);
         }
 
         writer.Leave();
@@ -78,15 +78,15 @@ internal sealed class ObjectConverter : MessagePackConverter
     internal override object ReadObject(ref MessagePackReader reader)
     {
         reader.Enter();
-        var made = _create is not null ? ReadInto(_create(), ref reader)
-            : _constructor is not null ? ReadThenMake(_constructor, ref reader)
+        var instance = _create is not null ? ReadInto(_create(), ref reader)
+            : _constructor is not null ? ReadWithConstructor(_constructor, ref reader)
             : throw MessagePackContracts.Unsupported(Type, "its contract has no constructor");
         reader.Leave();
-        return made;
+        return instance;
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A structure needs no constructor.")]
-    private static object Empty(Type type) => RuntimeHelpers.GetUninitializedObject(type);
+    private static object CreateUninitialized(Type type) => RuntimeHelpers.GetUninitializedObject(type);
 
     /// <summary>
     /// Gets the default value of a parameter. For a nullable enumeration, reflection returns a number, which the constructor would not accept.
@@ -96,18 +96,18 @@ internal sealed class ObjectConverter : MessagePackConverter
         : parameter.DefaultValue is { } value && Nullable.GetUnderlyingType(parameter.ParameterType) is { IsEnum: true } type ? Enum.ToObject(type, value)
         : parameter.DefaultValue;
 
-    private static byte[] Encode(string key, object name)
+    private static byte[] EncodeDiscriminator(string key, object value)
     {
         var encoded = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(encoded);
         writer.WriteString(key);
-        if (name is int number)
+        if (value is int number)
         {
             writer.WriteInteger(number);
         }
         else
         {
-            writer.WriteString((string)name);
+            writer.WriteString((string)value);
         }
 
         writer.Flush();
@@ -116,36 +116,36 @@ internal sealed class ObjectConverter : MessagePackConverter
 
     private void WriteHeader(ref MessagePackWriter writer, int count)
     {
-        writer.WriteMapHeader(_typeName.Length == 0 ? count : count + 1);
-        writer.WriteRaw(_typeName);
+        writer.WriteMapHeader(_encodedDiscriminator.Length == 0 ? count : count + 1);
+        writer.WriteRaw(_encodedDiscriminator);
     }
 
-    private void WriteWanted(ref MessagePackWriter writer, object value)
+    private void WriteFilteredProperties(ref MessagePackWriter writer, object value)
     {
-        List<(ObjectProperty Property, object? Value)> wanted = new(_written.Length);
-        foreach (var property in _written)
+        List<(ObjectProperty Property, object? Value)> included = new(_serializedProperties.Length);
+        foreach (var property in _serializedProperties)
         {
-            if (property.Get(value) is var content && property.IsWanted(value, content))
+            if (property.Get(value) is var propertyValue && property.ShouldSerialize(value, propertyValue))
             {
-                wanted.Add((property, content));
+                included.Add((property, propertyValue));
             }
         }
 
-        WriteHeader(ref writer, wanted.Count);
-        foreach (var (property, content) in wanted)
+        WriteHeader(ref writer, included.Count);
+        foreach (var (property, propertyValue) in included)
         {
-            property.Write(ref writer, content);
+            property.Write(ref writer, propertyValue);
         }
     }
 
-    private object ReadInto(object made, ref MessagePackReader reader)
+    private object ReadInto(object instance, ref MessagePackReader reader)
     {
         var next = 0;
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
             if (ReadName(ref reader, ref next) is { } property)
             {
-                property.Set(made, property.Read(ref reader));
+                property.Set(instance, property.Read(ref reader));
             }
             else
             {
@@ -153,13 +153,13 @@ internal sealed class ObjectConverter : MessagePackConverter
             }
         }
 
-        return made;
+        return instance;
     }
 
-    private object ReadThenMake(ConstructorInvoker constructor, ref MessagePackReader reader)
+    private object ReadWithConstructor(ConstructorInvoker constructor, ref MessagePackReader reader)
     {
         object?[] arguments = [.. _defaults];
-        List<(ObjectProperty Property, object? Value)>? later = null;
+        List<(ObjectProperty Property, object? Value)>? deferredValues = null;
         var next = 0;
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
@@ -167,42 +167,42 @@ internal sealed class ObjectConverter : MessagePackConverter
             {
                 reader.Skip();
             }
-            else if (property.Parameter is { } parameter)
+            else if (property.ParameterIndex is { } parameter)
             {
                 arguments[parameter] = property.Read(ref reader);
             }
             else
             {
-                (later ??= []).Add((property, property.Read(ref reader)));
+                (deferredValues ??= []).Add((property, property.Read(ref reader)));
             }
         }
 
-        var made = constructor.Invoke(arguments.AsSpan());
-        foreach (var (property, value) in later ?? [])
+        var instance = constructor.Invoke(arguments.AsSpan());
+        foreach (var (property, value) in deferredValues ?? [])
         {
-            property.Set(made, value);
+            property.Set(instance, value);
         }
 
-        return made;
+        return instance;
     }
 
     /// <summary>Reads a name and finds its property. Most writers keep the order of the properties, so the search begins after the previous match.</summary>
     private ObjectProperty? ReadName(ref MessagePackReader reader, ref int next)
     {
-        if (!reader.IsText)
+        if (!reader.IsString)
         {
             reader.Skip();
             return null;
         }
 
         var name = reader.ReadUtf8();
-        for (var i = 0; i < _read.Length; i++)
+        for (var i = 0; i < _deserializedProperties.Length; i++)
         {
-            var at = next + i < _read.Length ? next + i : next + i - _read.Length;
-            if (name.SequenceEqual(_read[at].Name))
+            var index = next + i < _deserializedProperties.Length ? next + i : next + i - _deserializedProperties.Length;
+            if (name.SequenceEqual(_deserializedProperties[index].Name))
             {
-                next = at + 1 < _read.Length ? at + 1 : 0;
-                return _read[at];
+                next = index + 1 < _deserializedProperties.Length ? index + 1 : 0;
+                return _deserializedProperties[index];
             }
         }
 

@@ -11,7 +11,7 @@ internal sealed class ObjectProperty
 {
     private readonly Func<object, object?>? _get;
     private readonly Action<object, object?>? _set;
-    private readonly Func<object, object?, bool>? _isWanted;
+    private readonly Func<object, object?, bool>? _shouldSerialize;
     private readonly MessagePackSlot _slot;
 
     public ObjectProperty(JsonPropertyInfo info, MessagePackContracts contracts)
@@ -25,14 +25,14 @@ internal sealed class ObjectProperty
         EncodedName = encoded.WrittenSpan.ToArray();
         _slot = new MessagePackSlot(contracts, info.PropertyType);
         _get = info.Get;
-        _isWanted = info.ShouldSerialize;
+        _shouldSerialize = info.ShouldSerialize;
         if (info.AssociatedParameter is not { } parameter)
         {
             _set = info.Set;
         }
         else if (!parameter.IsMemberInitializer)
         {
-            Parameter = parameter.Position;
+            ParameterIndex = parameter.Position;
         }
         else if (info.AttributeProvider is PropertyInfo property)
         {
@@ -49,18 +49,18 @@ internal sealed class ObjectProperty
     public byte[] EncodedName { get; }
 
     /// <summary>The position of the constructor parameter for the property; null when there is none.</summary>
-    public int? Parameter { get; }
+    public int? ParameterIndex { get; }
 
-    public bool CanRead => Parameter is not null || _set is not null;
+    public bool CanDeserialize => ParameterIndex is not null || _set is not null;
 
-    public bool CanWrite => _get is not null;
+    public bool CanSerialize => _get is not null;
 
     /// <summary>Whether the property may be omitted from the map, depending on its value.</summary>
-    public bool IsOptional => _isWanted is not null;
+    public bool IsOptional => _shouldSerialize is not null;
 
     public object? Get(object owner) => _get!(owner);
 
-    public bool IsWanted(object owner, object? value) => _isWanted?.Invoke(owner, value) != false;
+    public bool ShouldSerialize(object owner, object? value) => _shouldSerialize?.Invoke(owner, value) != false;
 
     public void Set(object owner, object? value) => _set!(owner, value);
 

@@ -19,10 +19,10 @@ internal sealed class PayloadSecurity : MessagePackSecurity
 
     protected override IEqualityComparer<T> GetHashCollisionResistantEqualityComparer<T>() =>
         typeof(T) == typeof(string) ? EqualityComparer<T>.Default // .NET randomizes the hash codes of strings
-        : typeof(T) == typeof(object) ? (IEqualityComparer<T>)(object)ObjectKeys.Default
-        : Library<T>.Comparer ?? new CollisionGuard<T>();
+        : typeof(T) == typeof(object) ? (IEqualityComparer<T>)(object)ObjectKeyComparer.Default
+        : BuiltInComparer<T>.Comparer ?? new CollisionGuard<T>();
 
-    private static class Library<T>
+    private static class BuiltInComparer<T>
     {
         public static readonly IEqualityComparer<T>? Comparer = Find();
 
@@ -42,18 +42,18 @@ internal sealed class PayloadSecurity : MessagePackSecurity
     /// <summary>
     /// Compares keys that are declared as objects. MessagePack-CSharp's comparer does not work with native AOT, because it inspects each key by reflection.
     /// </summary>
-    private sealed class ObjectKeys : IEqualityComparer<object>
+    private sealed class ObjectKeyComparer : IEqualityComparer<object>
     {
-        public static readonly ObjectKeys Default = new();
+        public static readonly ObjectKeyComparer Default = new();
 
         public new bool Equals(object? x, object? y) => object.Equals(x, y);
 
         public int GetHashCode(object key) => key switch
         {
-            long number => Library<long>.Comparer!.GetHashCode(number),
-            ulong number => Library<ulong>.Comparer!.GetHashCode(number),
-            double number => Library<double>.Comparer!.GetHashCode(number),
-            DateTime time => Library<DateTime>.Comparer!.GetHashCode(time),
+            long number => BuiltInComparer<long>.Comparer!.GetHashCode(number),
+            ulong number => BuiltInComparer<ulong>.Comparer!.GetHashCode(number),
+            double number => BuiltInComparer<double>.Comparer!.GetHashCode(number),
+            DateTime time => BuiltInComparer<DateTime>.Comparer!.GetHashCode(time),
             _ => HashCode.Combine(key), // strings, and types whose hash code captures the whole value
         };
     }

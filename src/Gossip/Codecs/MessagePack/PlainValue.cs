@@ -17,8 +17,8 @@ internal static class PlainValue
             case null:
                 writer.WriteNil();
                 break;
-            case Enum name:
-                Write(ref writer, Convert.ChangeType(name, name.GetTypeCode(), CultureInfo.InvariantCulture));
+            case Enum enumValue:
+                Write(ref writer, Convert.ChangeType(enumValue, enumValue.GetTypeCode(), CultureInfo.InvariantCulture));
                 break;
             case JsonElement json:
                 JsonElementConverter.Write(ref writer, json);
@@ -90,7 +90,7 @@ internal static class PlainValue
     /// <summary>Converts JSON to the values that <see cref="Read"/> returns.</summary>
     public static object? From(in JsonElement json) => json.ValueKind switch
     {
-        JsonValueKind.Object => json.EnumerateObject().GroupBy(static property => property.Name, StringComparer.Ordinal).ToDictionary(static same => same.Key, static same => From(same.Last().Value), StringComparer.Ordinal),
+        JsonValueKind.Object => json.EnumerateObject().GroupBy(static property => property.Name, StringComparer.Ordinal).ToDictionary(static properties => properties.Key, static properties => From(properties.Last().Value), StringComparer.Ordinal),
         JsonValueKind.Array => json.EnumerateArray().Select(static item => From(item)).ToList(),
         JsonValueKind.String => json.GetString(),
         JsonValueKind.Number => json.TryGetInt64(out var number) ? number : json.TryGetUInt64(out var large) ? large : (object)json.GetDouble(),

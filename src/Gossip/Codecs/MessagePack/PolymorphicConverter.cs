@@ -9,22 +9,22 @@ namespace Gossip.Codecs;
 /// </summary>
 internal sealed class PolymorphicConverter : MessagePackConverter
 {
-    private readonly string _key;
+    private readonly string _discriminatorKey;
     private readonly ObjectConverter _base;
     private readonly Dictionary<Type, ObjectConverter> _byType = [];
-    private readonly Dictionary<object, ObjectConverter> _byName = [];
+    private readonly Dictionary<object, ObjectConverter> _byDiscriminator = [];
 
     public PolymorphicConverter(JsonTypeInfo info, MessagePackContracts contracts)
     {
         Type = info.Type;
-        _key = info.PolymorphismOptions!.TypeDiscriminatorPropertyName;
+        _discriminatorKey = info.PolymorphismOptions!.TypeDiscriminatorPropertyName;
         _base = new ObjectConverter(info, contracts);
         foreach (var derived in info.PolymorphismOptions.DerivedTypes)
         {
-            var name = derived.TypeDiscriminator ?? throw MessagePackContracts.Unsupported(Type, $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator");
-            var converter = new ObjectConverter(contracts.ContractOf(derived.DerivedType), contracts, (_key, name));
+            var discriminator = derived.TypeDiscriminator ?? throw MessagePackContracts.Unsupported(Type, $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator");
+            var converter = new ObjectConverter(contracts.ContractOf(derived.DerivedType), contracts, (_discriminatorKey, discriminator));
             _byType.Add(derived.DerivedType, converter);
-            _byName.Add(name, converter);
+            _byDiscriminator.Add(discriminator, converter);
         }
     }
 
@@ -36,20 +36,20 @@ internal sealed class PolymorphicConverter : MessagePackConverter
 
     internal override object ReadObject(ref MessagePackReader reader)
     {
-        var ahead = reader;
-        for (var left = ahead.ReadMapHeader(); left > 0; left--)
+        var peekReader = reader;
+        for (var left = peekReader.ReadMapHeader(); left > 0; left--)
         {
-            if (ahead.NextType != MessagePackType.String)
+            if (peekReader.NextType != MessagePackType.String)
             {
-                ahead.Skip(); // a key that is not text
+                peekReader.Skip(); // a key that is not text
             }
-            else if (ahead.ReadString() == _key)
+            else if (peekReader.ReadString() == _discriminatorKey)
             {
-                object name = ahead.NextType == MessagePackType.Integer ? ahead.ReadInteger<int>() : ahead.ReadString();
-                return (_byName.GetValueOrDefault(name) ?? throw ahead.Error($"'{UntrustedText.Clean($"{name}")}' is not a derived type that {Type} declares")).ReadObject(ref reader);
+                object discriminator = peekReader.NextType == MessagePackType.Integer ? peekReader.ReadInteger<int>() : peekReader.ReadString();
+                return (_byDiscriminator.GetValueOrDefault(discriminator) ?? throw peekReader.Error($"'{UntrustedText.Clean($"{discriminator}")}' is not a derived type that {Type} declares")).ReadObject(ref reader);
             }
 
-            ahead.Skip();
+            peekReader.Skip();
         }
 
         return _base.ReadObject(ref reader);

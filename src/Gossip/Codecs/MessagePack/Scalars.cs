@@ -20,11 +20,11 @@ internal static class Scalars
 
     private const int GuidLength = 36; // with hyphens
 
-    private static readonly FrozenDictionary<Type, MessagePackConverter> All = Make().ToFrozenDictionary(static converter => converter.Type);
+    private static readonly FrozenDictionary<Type, MessagePackConverter> All = CreateConverters().ToFrozenDictionary(static converter => converter.Type);
 
     public static MessagePackConverter? Find(Type type) => All.GetValueOrDefault(type);
 
-    private static IEnumerable<MessagePackConverter> Make() =>
+    private static IEnumerable<MessagePackConverter> CreateConverters() =>
     [
         Of(static (ref MessagePackWriter writer, bool value) => writer.WriteBoolean(value), static (ref MessagePackReader reader) => reader.ReadBoolean()),
         Of(static (ref MessagePackWriter writer, byte value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) => reader.ReadInteger<byte>()),
@@ -43,25 +43,25 @@ internal static class Scalars
         Of(static (ref MessagePackWriter writer, ReadOnlyMemory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) => (ReadOnlyMemory<byte>)reader.ReadBinary().ToArray()),
         Of(static (ref MessagePackWriter writer, Memory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) => reader.ReadBinary().ToArray().AsMemory()),
         Of(static (ref MessagePackWriter writer, DateTime value) => writer.WriteTimestamp(value), static (ref MessagePackReader reader) => reader.ReadDateTime()),
-        Of<DateTimeOffset>(WriteOffset, ReadOffset),
+        Of<DateTimeOffset>(WriteDateTimeOffset, ReadDateTimeOffset),
         Of(static (ref MessagePackWriter writer, TimeSpan value) => writer.WriteInteger(value.Ticks), static (ref MessagePackReader reader) => new TimeSpan(reader.ReadInteger<long>())),
         Of(static (ref MessagePackWriter writer, DateOnly value) => writer.WriteInteger(value.DayNumber), ReadDate),
         Of(static (ref MessagePackWriter writer, TimeOnly value) => writer.WriteInteger(value.Ticks), ReadTime),
         Of<Guid>(WriteGuid, ReadGuid),
         Of(static (ref MessagePackWriter writer, decimal value) => writer.WriteString(value.ToString(CultureInfo.InvariantCulture)), ReadDecimal),
         Of(static (ref MessagePackWriter writer, Uri value) => writer.WriteString(value.OriginalString), ReadUri),
-        Text(Version.Parse),
-        Text(IPAddress.Parse),
-        Text(IPEndPoint.Parse),
-        Text(IPNetwork.Parse),
-        Text(static text => Int128.Parse(text, CultureInfo.InvariantCulture)),
-        Text(static text => UInt128.Parse(text, CultureInfo.InvariantCulture)),
-        Text(static text => BigInteger.Parse(text, CultureInfo.InvariantCulture)),
-        Text(NodeId.ParseOrNone),
+        CreateTextConverter(Version.Parse),
+        CreateTextConverter(IPAddress.Parse),
+        CreateTextConverter(IPEndPoint.Parse),
+        CreateTextConverter(IPNetwork.Parse),
+        CreateTextConverter(static text => Int128.Parse(text, CultureInfo.InvariantCulture)),
+        CreateTextConverter(static text => UInt128.Parse(text, CultureInfo.InvariantCulture)),
+        CreateTextConverter(static text => BigInteger.Parse(text, CultureInfo.InvariantCulture)),
+        CreateTextConverter(NodeId.ParseOrNone),
     ];
 
     /// <summary>Creates the converter of a type that is written as text.</summary>
-    private static ScalarConverter<T> Text<T>(Func<string, T> parse)
+    private static ScalarConverter<T> CreateTextConverter<T>(Func<string, T> parse)
         where T : notnull => Of(
             static (ref MessagePackWriter writer, T value) => writer.WriteString(string.Create(CultureInfo.InvariantCulture, $"{value}")),
             (ref MessagePackReader reader) =>
@@ -86,14 +86,14 @@ internal static class Scalars
     private static ScalarConverter<T> Of<T>(ScalarWriter<T> write, ScalarReader<T> read) => new(write, read);
 
     /// <summary>Writes the local time as if it were UTC, and its offset in minutes, so that both are kept.</summary>
-    private static void WriteOffset(ref MessagePackWriter writer, DateTimeOffset value)
+    private static void WriteDateTimeOffset(ref MessagePackWriter writer, DateTimeOffset value)
     {
         writer.WriteArrayHeader(2);
         writer.WriteTimestamp(DateTime.SpecifyKind(value.DateTime, DateTimeKind.Utc));
         writer.WriteInteger(value.TotalOffsetMinutes);
     }
 
-    private static DateTimeOffset ReadOffset(ref MessagePackReader reader)
+    private static DateTimeOffset ReadDateTimeOffset(ref MessagePackReader reader)
     {
         if (reader.NextType == MessagePackType.Extension)
         {
@@ -105,15 +105,15 @@ internal static class Scalars
             throw reader.Error("a time with an offset must be an array of two elements");
         }
 
-        var clock = DateTime.SpecifyKind(reader.ReadDateTime(), DateTimeKind.Unspecified);
+        var localTime = DateTime.SpecifyKind(reader.ReadDateTime(), DateTimeKind.Unspecified);
         var minutes = reader.ReadInteger<short>();
         try
         {
-            return new DateTimeOffset(clock, TimeSpan.FromMinutes(minutes));
+            return new DateTimeOffset(localTime, TimeSpan.FromMinutes(minutes));
         }
         catch (ArgumentException e)
         {
-            throw reader.Error($"{clock:O} with {minutes} minutes of offset is not a valid time", e);
+            throw reader.Error($"{localTime:O} with {minutes} minutes of offset is not a valid time", e);
         }
     }
 

@@ -86,16 +86,16 @@ internal sealed class BoxedSequenceConverter(Type type, MessagePackSlot element,
             return array;
         }
 
-        if (create?.Invoke() is not IList made)
+        if (create?.Invoke() is not IList collection)
         {
             throw MessagePackContracts.Unsupported(type, "native AOT supports only arrays and lists for this element type");
         }
 
         foreach (var each in values)
         {
-            made.Add(each);
+            collection.Add(each);
         }
 
-        return made;
+        return collection;
     }
 }

@@ -13,24 +13,24 @@ internal abstract class SequenceConverterFactory
     /// The element types whose generic code is precompiled. Native AOT cannot generate code for other value types at run time. All reference types share the
     /// code that is compiled for strings.
     /// </summary>
-    private static readonly FrozenSet<Type> Made =
+    private static readonly FrozenSet<Type> PrecompiledTypes =
     [
-        Root<string>(), Root<bool>(), Root<byte>(), Root<short>(), Root<ushort>(), Root<int>(), Root<uint>(), Root<long>(), Root<ulong>(), Root<float>(), Root<double>(), Root<decimal>(),
-        Root<Guid>(), Root<DateTime>(), Root<DateTimeOffset>(), Root<TimeSpan>(), Root<int?>(), Root<long?>(), Root<double?>(),
+        Precompile<string>(), Precompile<bool>(), Precompile<byte>(), Precompile<short>(), Precompile<ushort>(), Precompile<int>(), Precompile<uint>(), Precompile<long>(), Precompile<ulong>(), Precompile<float>(), Precompile<double>(), Precompile<decimal>(),
+        Precompile<Guid>(), Precompile<DateTime>(), Precompile<DateTimeOffset>(), Precompile<TimeSpan>(), Precompile<int?>(), Precompile<long?>(), Precompile<double?>(),
     ];
 
     public static SequenceConverterFactory For(Type element) =>
-        RuntimeFeature.IsDynamicCodeSupported || Made.Contains(Shared(element)) ? MakeFor(element) : new BoxedSequenceConverterFactory();
+        RuntimeFeature.IsDynamicCodeSupported || PrecompiledTypes.Contains(GetCanonicalType(element)) ? CreateGenericFactory(element) : new BoxedSequenceConverterFactory();
 
-    public abstract MessagePackConverter Make(JsonTypeInfo info, MessagePackSlot element);
+    public abstract MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element);
 
     /// <summary>Gets the type whose precompiled code serves the given type: the type itself for a value type, otherwise <see cref="string"/>.</summary>
-    public static Type Shared(Type type) => type.IsValueType ? type : typeof(string);
+    public static Type GetCanonicalType(Type type) => type.IsValueType ? type : typeof(string);
 
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Only called where code can be generated at run time, or is precompiled.")]
-    private static SequenceConverterFactory MakeFor(Type element) => (SequenceConverterFactory)Activator.CreateInstance(typeof(SequenceConverterFactory<>).MakeGenericType(element))!;
+    private static SequenceConverterFactory CreateGenericFactory(Type element) => (SequenceConverterFactory)Activator.CreateInstance(typeof(SequenceConverterFactory<>).MakeGenericType(element))!;
 
-    private static Type Root<T>()
+    private static Type Precompile<T>()
     {
         _ = new SequenceConverterFactory<T>();
         return typeof(T);
@@ -40,13 +40,13 @@ internal abstract class SequenceConverterFactory
 /// <summary>Creates converters that box their elements.</summary>
 internal sealed class BoxedSequenceConverterFactory : SequenceConverterFactory
 {
-    public override MessagePackConverter Make(JsonTypeInfo info, MessagePackSlot element) => new BoxedSequenceConverter(info.Type, element, info.CreateObject);
+    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) => new BoxedSequenceConverter(info.Type, element, info.CreateObject);
 }
 
 /// <summary>Creates generic converters for all collections that can be built from a <see cref="List{T}"/>.</summary>
 internal sealed class SequenceConverterFactory<T> : SequenceConverterFactory
 {
-    public override MessagePackConverter Make(JsonTypeInfo info, MessagePackSlot element) => new SequenceConverter<T>(info.Type, element, Builder(info, element));
+    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) => new SequenceConverter<T>(info.Type, element, Builder(info, element));
 
     private static Func<List<T>, object> Builder(JsonTypeInfo info, MessagePackSlot element)
     {
@@ -62,9 +62,9 @@ internal sealed class SequenceConverterFactory<T> : SequenceConverterFactory
             : _ => throw MessagePackContracts.Unsupported(type, "it is not a known collection type, and has no public constructor without parameters");
     }
 
-    private static ICollection<T> Fill(Type type, object made, List<T> values)
+    private static ICollection<T> Fill(Type type, object instance, List<T> values)
     {
-        if (made is not ICollection<T> collection)
+        if (instance is not ICollection<T> collection)
         {
             throw MessagePackContracts.Unsupported(type, "it does not implement ICollection");
         }

@@ -9,7 +9,7 @@ namespace Gossip.Codecs;
 internal static class UntrustedPayloads
 {
     /// <summary>The memory in bytes that the objects of a payload may always take, however small the payload is.</summary>
-    private const long FreeMemory = 32 * 1024 * 1024;
+    private const long BaseMemoryBudget = 32 * 1024 * 1024;
 
     /// <summary>
     /// The additional memory in bytes that the objects may take for each byte of the payload. Ordinary messages made of small objects need about a third of
@@ -24,11 +24,11 @@ internal static class UntrustedPayloads
     /// Gets the security settings for MessagePack-CSharp formatters. If the user's options trust the data, settings for untrusted data are used instead,
     /// because payloads come from the network.
     /// </summary>
-    public static MessagePackSecurity Security(MessagePackSerializerOptions? format, int maxDepth)
+    public static MessagePackSecurity GetSecurity(MessagePackSerializerOptions? serializerOptions, int maxDepth)
     {
-        var chosen = format?.Security ?? MessagePackSecurity.TrustedData;
-        var depth = chosen.MaximumObjectGraphDepth == MessagePackSecurity.TrustedData.MaximumObjectGraphDepth ? maxDepth : chosen.MaximumObjectGraphDepth;
-        return (chosen.HashCollisionResistant ? chosen : PayloadSecurity.Default).WithMaximumObjectGraphDepth(depth);
+        var configured = serializerOptions?.Security ?? MessagePackSecurity.TrustedData;
+        var depth = configured.MaximumObjectGraphDepth == MessagePackSecurity.TrustedData.MaximumObjectGraphDepth ? maxDepth : configured.MaximumObjectGraphDepth;
+        return (configured.HashCollisionResistant ? configured : PayloadSecurity.Default).WithMaximumObjectGraphDepth(depth);
     }
 
     /// <summary>
@@ -40,34 +40,34 @@ internal static class UntrustedPayloads
     /// <exception cref="PayloadException">The objects would take too much memory, or the payload is truncated.</exception>
     public static void CheckMemory(in MessagePack.MessagePackReader reader, long size)
     {
-        if (size * MapSize <= FreeMemory)
+        if (size * MapSize <= BaseMemoryBudget)
         {
             return;
         }
 
-        var ahead = new MessagePackReader(reader.CreatePeekReader(), int.MaxValue);
-        var left = FreeMemory + (size * MemoryPerByte);
-        while (!ahead.End && left >= 0)
+        var peekReader = new MessagePackReader(reader.CreatePeekReader(), int.MaxValue);
+        var remainingBudget = BaseMemoryBudget + (size * MemoryPerByte);
+        while (!peekReader.End && remainingBudget >= 0)
         {
-            switch (ahead.NextType)
+            switch (peekReader.NextType)
             {
                 case MessagePackType.Map:
-                    _ = ahead.ReadMapHeader();
-                    left -= MapSize;
+                    _ = peekReader.ReadMapHeader();
+                    remainingBudget -= MapSize;
                     break;
                 case MessagePackType.Array:
-                    _ = ahead.ReadArrayHeader();
-                    left -= ArraySize;
+                    _ = peekReader.ReadArrayHeader();
+                    remainingBudget -= ArraySize;
                     break;
                 default:
-                    ahead.Skip();
+                    peekReader.Skip();
                     break;
             }
         }
 
-        if (left < 0)
+        if (remainingBudget < 0)
         {
-            throw new PayloadException($"The payload has {size} bytes, but its many small objects would take more than {(FreeMemory + (size * MemoryPerByte)) >> 20} MiB. Send fewer or larger objects, or send the data as bytes.");
+            throw new PayloadException($"The payload has {size} bytes, but its many small objects would take more than {(BaseMemoryBudget + (size * MemoryPerByte)) >> 20} MiB. Send fewer or larger objects, or send the data as bytes.");
         }
     }
 }

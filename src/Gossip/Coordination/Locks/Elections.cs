@@ -20,13 +20,13 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
             cancellationToken.ThrowIfCancellationRequested(); // in the previous iteration, cancelled work may have returned without throwing
             await node.WaitForViewAsync(MayLead, cancellationToken).ConfigureAwait(false);
             var term = new Term();
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Ended);
-            var exclusion = candidates is null ? Task.CompletedTask : EndAsync(term, node.WaitForViewAsync(view => !MayLead(view), end.Token));
+            using var termCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Ended);
+            var eligibilityWatch = candidates is null ? Task.CompletedTask : EndTermWhenIneligibleAsync(term, node.WaitForViewAsync(view => !MayLead(view), termCancellation.Token));
             try
             {
-                isDone = await LeadOnceAsync(name, work, term, end.Token).ConfigureAwait(false) && !cancellationToken.IsCancellationRequested;
+                isDone = await LeadOnceAsync(name, work, term, termCancellation.Token).ConfigureAwait(false) && !cancellationToken.IsCancellationRequested;
             }
-            catch (OperationCanceledException) when (end.IsCancellationRequested)
+            catch (OperationCanceledException) when (termCancellation.IsCancellationRequested)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 isDone = false;
@@ -34,7 +34,7 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
             finally
             {
                 term.End();
-                await exclusion.ConfigureAwait(false);
+                await eligibilityWatch.ConfigureAwait(false);
             }
         }
         while (!isDone);
@@ -44,14 +44,14 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
 
     public bool HandOver(string name, NodeId next) => _terms.TryGetValue(name, out var term) && term.End(next);
 
-    private async Task<bool> LeadOnceAsync(string name, Func<GossipLock, CancellationToken, Task> work, Term term, CancellationToken end)
+    private async Task<bool> LeadOnceAsync(string name, Func<GossipLock, CancellationToken, Task> work, Term term, CancellationToken cancellationToken)
     {
-        var held = (await usage.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, end).ConfigureAwait(false))!;
+        var held = (await usage.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
         held.Lost.UnsafeRegister(static term => ((Term)term!).End(), term);
         _terms[name] = term;
         try
         {
-            await work(new GossipLock(new Leadership(held, term)), end).ConfigureAwait(false);
+            await work(new GossipLock(new Leadership(held, term)), cancellationToken).ConfigureAwait(false);
             return !HasEnded();
         }
         catch (Exception e) when (e is OperationCanceledException or LockLostException && (HasEnded() || (e as LockLostException)?.Name == name))
@@ -66,12 +66,12 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
         }
 
         // The cancellation tokens are not cancelled atomically, so the work may react to one before the others are cancelled. Check them all.
-        bool HasEnded() => end.IsCancellationRequested || term.Ended.IsCancellationRequested || !held.IsHeld;
+        bool HasEnded() => cancellationToken.IsCancellationRequested || term.Ended.IsCancellationRequested || !held.IsHeld;
     }
 
-    private static async Task EndAsync(Term term, Task excluded)
+    private static async Task EndTermWhenIneligibleAsync(Term term, Task becameIneligible)
     {
-        await excluded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await becameIneligible.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         term.End();
     }
 
@@ -102,10 +102,10 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
     [SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release.")]
     private sealed class Term
     {
-        private readonly CancellationTokenSource _end = new();
+        private readonly CancellationTokenSource _cancellation = new();
 
         /// <summary>Cancelled when the work has to end.</summary>
-        public CancellationToken Ended => _end.Token;
+        public CancellationToken Ended => _cancellation.Token;
 
         /// <summary>The node that leads next, if the user chose one.</summary>
         public NodeId Next { get; private set; }
@@ -113,15 +113,15 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
         /// <summary>Ends the term. Returns false if it has already ended.</summary>
         public bool End(NodeId next = default)
         {
-            lock (_end)
+            lock (_cancellation)
             {
-                if (_end.IsCancellationRequested)
+                if (_cancellation.IsCancellationRequested)
                 {
                     return false;
                 }
 
                 Next = next;
-                _ = _end.CancelAsync();
+                _ = _cancellation.CancelAsync();
                 return true;
             }
         }

@@ -68,7 +68,7 @@ public sealed class GossipLocks
     public async Task<GossipLock?> TryAcquireAsync(
         string name, TimeSpan timeout = default, LockOptions? options = null, CancellationToken cancellationToken = default)
     {
-        CoordinationLimitException.Checked(name, "the name of a lock");
+        CoordinationLimitException.ValidateName(name, "the name of a lock");
         if (timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan)
         {
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be zero, positive or Timeout.InfiniteTimeSpan.");
@@ -100,7 +100,7 @@ public sealed class GossipLocks
     public Task LeadAsync(
         string name, Func<GossipLock, CancellationToken, Task> work, LeadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        CoordinationLimitException.Checked(name, "the name of an election");
+        CoordinationLimitException.ValidateName(name, "the name of an election");
         ArgumentNullException.ThrowIfNull(work);
         return _elections.LeadAsync(name, work, options?.Candidates, cancellationToken);
     }

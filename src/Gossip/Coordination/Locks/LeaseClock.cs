@@ -16,9 +16,9 @@ internal readonly record struct LeaseClock(Moment CheckedAt, long Ticks)
 {
     public long Read(in Moment now)
     {
-        var steady = now.Ticks - CheckedAt.Ticks;
+        var monotonic = now.Ticks - CheckedAt.Ticks;
         var wall = now.WallMicros > CheckedAt.WallMicros ? TimeSpan.FromMicroseconds(now.WallMicros - CheckedAt.WallMicros).Ticks : 0;
-        return Ticks + Math.Max(steady, wall);
+        return Ticks + Math.Max(monotonic, wall);
     }
 
     public LeaseClock Advance(in Moment now) => new(now, Read(now));

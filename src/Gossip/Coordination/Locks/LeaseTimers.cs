@@ -28,7 +28,7 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     /// The largest number of grant notifications that a new coordinator sends again. Nodes learn of any remaining grants from the replies to their next
     /// renewals.
     /// </summary>
-    private const int MaxRepeated = 1000;
+    private const int MaxResentGrants = 1000;
 
     /// <summary>
     /// How often the register's clock is committed while there are entries with a time to live. A new coordinator continues from the last committed time.
@@ -48,16 +48,16 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     /// <summary>
     /// The minimum interval between two change notifications to a watching node. Without it, a busy store would send a notification for every round.
     /// </summary>
-    private static readonly TimeSpan WatchPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MinNotificationInterval = TimeSpan.FromMilliseconds(10);
 
-    private readonly Dictionary<long, long> _renewed = [];
+    private readonly Dictionary<long, long> _renewedAt = [];
     private readonly List<(NodeInstance To, CoordinationEvent Event)> _events = [];
     private long _checkedAt;
     private long _scannedAt;
     private long _pausedSince;
     private long _clockAt;
     private TimeSpan? _clock;
-    private bool _isClockWanted;
+    private bool _isClockUpdateRequested;
     private bool _isIdle;
     private long? _notifiedVersion;
     private long _watchersNotifiedAt;
@@ -69,12 +69,12 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     /// </summary>
     public List<(NodeInstance To, CoordinationEvent Event)> Events => _events;
 
-    public long NextDeadline => Math.Min(_isIdle ? long.MaxValue : _checkedAt + Period.Ticks, _pendingNotifications is null ? long.MaxValue : _watchersNotifiedAt + WatchPause.Ticks);
+    public long NextDeadline => Math.Min(_isIdle ? long.MaxValue : _checkedAt + Period.Ticks, _pendingNotifications is null ? long.MaxValue : _watchersNotifiedAt + MinNotificationInterval.Ticks);
 
-    public void Begin(long now)
+    public void OnBecameCoordinator(long now)
     {
         (_checkedAt, _scannedAt, _pausedSince, _clock, _notifiedVersion, _pendingNotifications, _isIdle) = (now, 0, now, null, null, null, false);
-        _renewed.Clear();
+        _renewedAt.Clear();
     }
 
     public void OnTick(long now)
@@ -83,7 +83,7 @@ internal sealed class LeaseTimers : IRegisterMaintenance
         _checkedAt = now;
         if (gap > LongestGap.Ticks)
         {
-            _renewed.Clear();
+            _renewedAt.Clear();
             _pausedSince = now;
             _clockAt += gap;
         }
@@ -91,66 +91,66 @@ internal sealed class LeaseTimers : IRegisterMaintenance
         NotifyWatchers(now);
     }
 
-    public void Receive(long now, Change change)
+    public void OnChangeReceived(long now, Change change)
     {
-        if (OperationFormat.ReadHeader(change.Body.Span, out var isTimed) is > 0 and var lease)
+        if (OperationFormat.ReadHeader(change.Body.Span, out var hasTimeToLive) is > 0 and var lease)
         {
-            _renewed[lease] = now;
+            _renewedAt[lease] = now;
         }
 
-        _isClockWanted |= isTimed;
+        _isClockUpdateRequested |= hasTimeToLive;
     }
 
-    public ReadOnlyMemory<byte> Due(long now, IRegisterState state)
+    public ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state)
     {
         OnTick(now);
-        var held = (CoordinationState)state;
+        var coordinationState = (CoordinationState)state;
         if (_clock is null)
         {
-            (_clock, _clockAt) = (held.Clock, now);
+            (_clock, _clockAt) = (coordinationState.Clock, now);
         }
 
         var clock = _clock.Value + TimeSpan.FromTicks(now - _clockAt);
-        var ended = now - _scannedAt >= Period.Ticks ? Scan(now, held) : [];
-        var endsPause = held.Pause > TimeSpan.Zero && now - _pausedSince >= held.Pause.Ticks;
-        var isClockDue = _isClockWanted || (!held.Store.Expiring.IsEmpty && (held.Store.Expiring[0].Number <= clock.Ticks || clock - held.Clock >= ClockPeriod));
-        if (ended.IsEmpty && !endsPause && !isClockDue)
+        var expired = now - _scannedAt >= Period.Ticks ? FindExpiredLeases(now, coordinationState) : [];
+        var endsPause = coordinationState.Pause > TimeSpan.Zero && now - _pausedSince >= coordinationState.Pause.Ticks;
+        var isClockDue = _isClockUpdateRequested || (!coordinationState.Store.Expiring.IsEmpty && (coordinationState.Store.Expiring[0].Number <= clock.Ticks || clock - coordinationState.Clock >= ClockPeriod));
+        if (expired.IsEmpty && !endsPause && !isClockDue)
         {
             return default;
         }
 
-        _isClockWanted = false;
-        return OperationFormat.Encode(new AdvanceTime(ended, clock, endsPause));
+        _isClockUpdateRequested = false;
+        return OperationFormat.Encode(new AdvanceTime(expired, clock, endsPause));
     }
 
     public void OnChosen(long now, IRegisterState state)
     {
-        var (held, reported) = ((CoordinationState)state, _notifiedVersion);
-        _notifiedVersion = held.Version;
-        _isIdle = IsIdle(held);
-        if (reported is null)
+        var (coordinationState, previousVersion) = ((CoordinationState)state, _notifiedVersion);
+        _notifiedVersion = coordinationState.Version;
+        _isIdle = IsIdle(coordinationState);
+        if (previousVersion is null)
         {
             // This coordinator does not know which notifications the previous one sent, so it notifies all nodes with a lease, and announces granted locks
             // again.
-            _events.AddRange(held.Locks.Leases.Values.Select(lease => (lease.Owner, new CoordinationEvent(0, 0, 0, held.Version))));
-            NotifyHolders(held, held.Locks.GrantsSince(0).Take(MaxRepeated));
+            _events.AddRange(coordinationState.Locks.Leases.Values.Select(lease => (lease.Owner, new CoordinationEvent(0, 0, 0, coordinationState.Version))));
+            NotifyHolders(coordinationState, coordinationState.Locks.GrantsSince(0).Take(MaxResentGrants));
             return;
         }
 
-        if (reported == held.Version)
+        if (previousVersion == coordinationState.Version)
         {
             return;
         }
 
-        NotifyHolders(held, held.Locks.GrantsSince(reported.Value).Where(static grant => grant.HasWaited));
-        _pendingNotifications = held.Locks.Watching.IsEmpty ? null : held;
+        NotifyHolders(coordinationState, coordinationState.Locks.GrantsSince(previousVersion.Value).Where(static grant => grant.HasWaited));
+        _pendingNotifications = coordinationState.Locks.Watching.IsEmpty ? null : coordinationState;
         NotifyWatchers(now);
     }
 
     public TimeSpan? CoordinatorTimeout(IRegisterState state)
     {
-        var held = (CoordinationState)state;
-        return IsIdle(held) ? null : held.Locks.HasWaiting ? ContendedRoundTimeout : RoundTimeout;
+        var coordinationState = (CoordinationState)state;
+        return IsIdle(coordinationState) ? null : coordinationState.Locks.HasWaiting ? ContendedRoundTimeout : RoundTimeout;
     }
 
     private static bool IsIdle(CoordinationState state) => state is { Locks.Leases.IsEmpty: true, Store.Expiring.IsEmpty: true, Pause.Ticks: 0 };
@@ -160,7 +160,7 @@ internal sealed class LeaseTimers : IRegisterMaintenance
 
     private void NotifyWatchers(long now)
     {
-        if (_pendingNotifications is { } state && now - _watchersNotifiedAt >= WatchPause.Ticks)
+        if (_pendingNotifications is { } state && now - _watchersNotifiedAt >= MinNotificationInterval.Ticks)
         {
             (_pendingNotifications, _watchersNotifiedAt) = (null, now);
             _events.AddRange(state.Locks.Watching.Select(lease => (state.Locks.Leases[lease].Owner, new CoordinationEvent(0, 0, 0, state.Version))));
@@ -168,27 +168,27 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     }
 
     /// <summary>Finds the expired leases. The timer of a lease that is seen for the first time starts now.</summary>
-    private ImmutableArray<long> Scan(long now, CoordinationState state)
+    private ImmutableArray<long> FindExpiredLeases(long now, CoordinationState state)
     {
         _scannedAt = now;
         var leases = state.Locks.Leases;
-        var ended = ImmutableArray.CreateBuilder<long>();
+        var expired = ImmutableArray.CreateBuilder<long>();
         foreach (var (number, lease) in leases)
         {
-            if (!_renewed.TryAdd(number, now) && now - _renewed[number] >= lease.Time.Ticks)
+            if (!_renewedAt.TryAdd(number, now) && now - _renewedAt[number] >= lease.Duration.Ticks)
             {
-                ended.Add(number);
+                expired.Add(number);
             }
         }
 
-        if (_renewed.Count > leases.Count)
+        if (_renewedAt.Count > leases.Count)
         {
-            foreach (var number in _renewed.Keys.Where(number => !leases.ContainsKey(number)).ToList())
+            foreach (var number in _renewedAt.Keys.Where(number => !leases.ContainsKey(number)).ToList())
             {
-                _renewed.Remove(number);
+                _renewedAt.Remove(number);
             }
         }
 
-        return ended.ToImmutable();
+        return expired.ToImmutable();
     }
 }

@@ -7,22 +7,22 @@ namespace Gossip.Coordination;
 /// the coordinator, the node that would then grant the holder's locks to other nodes. Immutable.
 /// </summary>
 /// <param name="Clock">The clock that measures the period.</param>
-/// <param name="Sent">The reading of <paramref name="Clock"/> when the renewal was sent.</param>
-/// <param name="Time">The duration of the lease.</param>
-/// <param name="Series">
+/// <param name="SentAt">The reading of <paramref name="Clock"/> when the renewal was sent.</param>
+/// <param name="Duration">The duration of the lease.</param>
+/// <param name="LeaseEpoch">
 /// A counter that rises each time the node's lease expires or is closed. A lock is held only while the counter has the value it had when the lock was granted.
 /// A later renewal therefore cannot restore a lost lock.
 /// </param>
-internal sealed record LeaseValidity(LeaseClock Clock, long Sent, TimeSpan Time, int Series = 0)
+internal sealed record LeaseValidity(LeaseClock Clock, long SentAt, TimeSpan Duration, int LeaseEpoch = 0)
 {
     /// <summary>The fraction of the lease duration that the holder relies on. The rest is a safety margin for clocks that run at different rates.</summary>
-    public const double UsedShare = 0.9;
+    public const double UsableFraction = 0.9;
 
     /// <summary>The part of the lease duration that the holder relies on.</summary>
-    public TimeSpan Length { get; } = Time * UsedShare;
+    public TimeSpan UsableDuration { get; } = Duration * UsableFraction;
 
     /// <summary>The end of the period, in monotonic ticks. The period ends earlier if the wall clock advances faster, for example during sleep.</summary>
-    public long End => Clock.CheckedAt.Ticks + Length.Ticks - (Clock.Ticks - Sent);
+    public long ExpiresAt => Clock.CheckedAt.Ticks + UsableDuration.Ticks - (Clock.Ticks - SentAt);
 
-    public TimeSpan Left(in Moment now) => Length - TimeSpan.FromTicks(Clock.Read(now) - Sent);
+    public TimeSpan GetRemaining(in Moment now) => UsableDuration - TimeSpan.FromTicks(Clock.Read(now) - SentAt);
 }

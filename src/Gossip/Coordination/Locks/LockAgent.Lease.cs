@@ -12,16 +12,16 @@ internal sealed partial class LockAgent
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The delay before retrying after a request for a lease was refused. The voters store every refusal, so retries must not be frequent.</summary>
-    private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefusalRetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly List<long> _confirmations = [];
-    private readonly List<long> _confirming = [];
+    private readonly List<long> _queuedConfirmations = [];
+    private readonly List<long> _inFlightConfirmations = [];
     private long _lease;
     private LeaseClock _clock;
-    private LeaseValidity? _term;
-    private int _series;
+    private LeaseValidity? _validity;
+    private int _leaseEpoch;
     private bool _isOpening;
-    private long _refusedUntil = long.MaxValue;
+    private long _retryOpenAt = long.MaxValue;
     private bool _isRenewing;
     private bool _watches;
     private bool _isWatchSent;
@@ -33,12 +33,12 @@ internal sealed partial class LockAgent
     /// The period in which the current lease is valid; null while the lease is not known to be valid. No lock is held after this period, even if the agent has
     /// not yet processed the expiry.
     /// </summary>
-    public LeaseValidity? Term => _term;
+    public LeaseValidity? Validity => _validity;
 
-    private long LeaseDeadline => Math.Min(_nextCheck, _lease == 0 ? _refusedUntil : Math.Min(_isRenewing ? long.MaxValue : _renewAt, _term?.End ?? long.MaxValue));
+    private long LeaseDeadline => Math.Min(_nextCheck, _lease == 0 ? _retryOpenAt : Math.Min(_isRenewing ? long.MaxValue : _renewAt, _validity?.ExpiresAt ?? long.MaxValue));
 
     /// <summary>Whether the node needs its lease.</summary>
-    private bool IsWanted => _watches || _claims.Values.Any(static claim => claim.Stage != ClaimStage.Released);
+    private bool NeedsLease => _watches || _claims.Values.Any(static claim => claim.Stage != ClaimStage.Releasing);
 
     /// <summary>Sets whether the node is notified of changes.</summary>
     public void Watch(in Moment now, bool watches)
@@ -52,10 +52,10 @@ internal sealed partial class LockAgent
     /// </summary>
     public void Confirm(in Moment now, long ticket, long request)
     {
-        Expire(now);
+        CheckExpiry(now);
         if (_claims.TryGetValue(request, out var claim) && claim.Stage == ClaimStage.Held)
         {
-            _confirmations.Add(ticket);
+            _queuedConfirmations.Add(ticket);
         }
         else
         {
@@ -77,17 +77,17 @@ internal sealed partial class LockAgent
 
     private void CheckLease(in Moment now)
     {
-        Expire(now);
-        if (_refusedUntil <= now.Ticks)
+        CheckExpiry(now);
+        if (_retryOpenAt <= now.Ticks)
         {
-            (_isOpening, _refusedUntil) = (false, long.MaxValue);
+            (_isOpening, _retryOpenAt) = (false, long.MaxValue);
         }
 
-        var isWanted = IsWanted;
-        _usedAt = isWanted || _claims.Count > 0 ? now.Ticks : _usedAt;
+        var needsLease = NeedsLease;
+        _usedAt = needsLease || _claims.Count > 0 ? now.Ticks : _usedAt;
         if (_lease == 0)
         {
-            if (isWanted && !_isOpening)
+            if (needsLease && !_isOpening)
             {
                 Open(now);
             }
@@ -96,7 +96,7 @@ internal sealed partial class LockAgent
         {
             Close(now); // so that a node without locks sends no renewals
         }
-        else if (!_isRenewing && (now.Ticks >= _renewAt || _confirmations.Count > 0))
+        else if (!_isRenewing && (now.Ticks >= _renewAt || _queuedConfirmations.Count > 0))
         {
             Renew(now);
         }
@@ -105,19 +105,19 @@ internal sealed partial class LockAgent
         if (_lease != 0 && !_isWatchSent)
         {
             _isWatchSent = true;
-            Send(now, new WatchState(_lease, _watches), leaseTime, (_, result) => _isWatchSent &= result is not null);
+            Send(now, new SetWatching(_lease, _watches), leaseTime, (_, result) => _isWatchSent &= result is not null);
         }
     }
 
     private void Open(in Moment now)
     {
-        var (sent, watches) = (_clock, _watches);
+        var (sentAt, watches) = (_clock, _watches);
         _isOpening = true;
-        Send(now, new OpenLease(self, leaseTime, address, watches), leaseTime, (then, result) =>
+        Send(now, new OpenLease(self, leaseTime, address, watches), leaseTime, (completedAt, result) =>
         {
             if (result is { Outcome: not CoordinationOutcome.Done })
             {
-                OnRefused(then, result);
+                OnRefused(completedAt, result);
                 return;
             }
 
@@ -125,7 +125,7 @@ internal sealed partial class LockAgent
             if (result is not null)
             {
                 (_lease, _isWatchSent) = (result.Number, watches == _watches);
-                OnRenewed(then, sent);
+                OnRenewed(completedAt, sentAt);
             }
         });
     }
@@ -133,7 +133,7 @@ internal sealed partial class LockAgent
     /// <summary>Handles a refused lease. All requests fail, because none can be granted without a lease.</summary>
     private void OnRefused(in Moment now, CoordinationResult result)
     {
-        _refusedUntil = now.Ticks + RefusalPause.Ticks;
+        _retryOpenAt = now.Ticks + RefusalRetryDelay.Ticks;
         foreach (var claim in _claims.Values)
         {
             Refuse(claim, LockUpdateKind.Refused, result.Outcome, result.Number);
@@ -142,11 +142,11 @@ internal sealed partial class LockAgent
 
     private void Renew(in Moment now)
     {
-        var (sent, lease) = (_clock, _lease);
+        var (sentAt, lease) = (_clock, _lease);
         _isRenewing = true;
-        _confirming.AddRange(_confirmations);
-        _confirmations.Clear();
-        Send(now, new RenewLease(lease), leaseTime / RenewalsPerLease, (then, result) =>
+        _inFlightConfirmations.AddRange(_queuedConfirmations);
+        _queuedConfirmations.Clear();
+        Send(now, new RenewLease(lease), leaseTime / RenewalsPerLease, (completedAt, result) =>
         {
             if (lease != _lease)
             {
@@ -156,8 +156,8 @@ internal sealed partial class LockAgent
             _isRenewing = false;
             if (result?.Outcome == CoordinationOutcome.Done)
             {
-                OnRenewed(then, sent);
-                foreach (var grant in result.Held)
+                OnRenewed(completedAt, sentAt);
+                foreach (var grant in result.HeldLocks)
                 {
                     OnGranted(grant.Request, grant.Token);
                 }
@@ -167,67 +167,67 @@ internal sealed partial class LockAgent
                 EndLease();
             }
 
-            Conclude(isConfirmed: result?.Outcome == CoordinationOutcome.Done);
+            CompleteConfirmations(isConfirmed: result?.Outcome == CoordinationOutcome.Done);
         });
     }
 
-    private void OnRenewed(in Moment now, in LeaseClock sent)
+    private void OnRenewed(in Moment now, in LeaseClock sentAt)
     {
-        var term = new LeaseValidity(_clock, sent.Ticks, leaseTime, _series);
-        _term = term.Left(now) > TimeSpan.Zero ? term : null;
-        _renewAt = sent.CheckedAt.Ticks + (leaseTime.Ticks / RenewalsPerLease);
+        var validity = new LeaseValidity(_clock, sentAt.Ticks, leaseTime, _leaseEpoch);
+        _validity = validity.GetRemaining(now) > TimeSpan.Zero ? validity : null;
+        _renewAt = sentAt.CheckedAt.Ticks + (leaseTime.Ticks / RenewalsPerLease);
     }
 
     /// <summary>
     /// Checks whether the lease has expired by this node's clocks. If so, all the node's locks are lost. However, the lease may still exist on the coordinator
     /// (the node that proposes changes). This node therefore releases the lost locks explicitly, and its waiting requests keep their queue positions.
     /// </summary>
-    private void Expire(in Moment now)
+    private void CheckExpiry(in Moment now)
     {
         _clock = _clock.Advance(now);
-        if (_term is not null)
+        if (_validity is not null)
         {
-            _term = _term with { Clock = _clock };
-            if (_term.Left(now) <= TimeSpan.Zero)
+            _validity = _validity with { Clock = _clock };
+            if (_validity.GetRemaining(now) <= TimeSpan.Zero)
             {
-                EndTerm();
+                InvalidateLease();
             }
         }
     }
 
-    private void EndTerm()
+    private void InvalidateLease()
     {
-        _term = null;
-        _series++;
+        _validity = null;
+        _leaseEpoch++;
         foreach (var claim in _claims.Values)
         {
             if (claim.Stage == ClaimStage.Held)
             {
-                claim.Stage = ClaimStage.Released;
+                claim.Stage = ClaimStage.Releasing;
                 outbox.Updates.Add(new LockUpdate(claim.Number, LockUpdateKind.Lost));
             }
         }
 
-        _confirming.AddRange(_confirmations);
-        _confirmations.Clear();
-        Conclude(isConfirmed: false);
+        _inFlightConfirmations.AddRange(_queuedConfirmations);
+        _queuedConfirmations.Clear();
+        CompleteConfirmations(isConfirmed: false);
     }
 
     /// <summary>Forgets a lease that was closed or has ended on the coordinator. Waiting requests are sent again with the next lease.</summary>
     private void EndLease()
     {
-        EndTerm();
+        InvalidateLease();
         (_lease, _renewAt, _isRenewing) = (0, long.MaxValue, false);
         foreach (var claim in _claims.Values)
         {
-            claim.Asking = 0;
-            claim.Stage = claim.Stage == ClaimStage.InLine ? ClaimStage.Wanted : claim.Stage;
+            claim.PendingTicket = 0;
+            claim.Stage = claim.Stage == ClaimStage.Queued ? ClaimStage.Pending : claim.Stage;
         }
     }
 
-    private void Conclude(bool isConfirmed)
+    private void CompleteConfirmations(bool isConfirmed)
     {
-        outbox.Confirmed.AddRange(_confirming.Select(ticket => (ticket, isConfirmed)));
-        _confirming.Clear();
+        outbox.Confirmed.AddRange(_inFlightConfirmations.Select(ticket => (ticket, isConfirmed)));
+        _inFlightConfirmations.Clear();
     }
 }

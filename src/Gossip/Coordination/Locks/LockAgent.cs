@@ -13,12 +13,12 @@ namespace Gossip.Coordination;
 internal sealed partial class LockAgent(NodeInstance self, string address, TimeSpan leaseTime, LockOutbox outbox)
 {
     private readonly SortedDictionary<long, LockClaim> _claims = [];
-    private readonly Dictionary<long, Action<Moment, CoordinationResult?>> _asked = [];
+    private readonly Dictionary<long, Action<Moment, CoordinationResult?>> _pendingCallbacks = [];
     private long _lastNumber;
     private long _lastTicket;
 
     /// <summary>The number of requests that wait for a lock, hold one, or are being released.</summary>
-    public int Claims => _claims.Count;
+    public int ClaimCount => _claims.Count;
 
     /// <summary>The time at which <see cref="OnTick"/> must be called next.</summary>
     public long NextDeadline
@@ -28,7 +28,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
             var next = LeaseDeadline;
             foreach (var claim in _claims.Values)
             {
-                next = claim.Stage is ClaimStage.Wanted or ClaimStage.InLine ? Math.Min(next, claim.Deadline) : next;
+                next = claim.Stage is ClaimStage.Pending or ClaimStage.Queued ? Math.Min(next, claim.Deadline) : next;
             }
 
             return next;
@@ -53,9 +53,9 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     /// <summary>Releases a lock, or withdraws a waiting request.</summary>
     public void Release(in Moment now, long request, NodeId next = default)
     {
-        if (_claims.TryGetValue(request, out var claim) && claim.Stage != ClaimStage.Released)
+        if (_claims.TryGetValue(request, out var claim) && claim.Stage != ClaimStage.Releasing)
         {
-            (claim.Stage, claim.Next) = (ClaimStage.Released, next);
+            (claim.Stage, claim.Next) = (ClaimStage.Releasing, next);
             Update(now);
         }
     }
@@ -63,21 +63,21 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     /// <summary>Handles the result of an operation. The result is null if the operation timed out.</summary>
     public void OnResult(in Moment now, long ticket, CoordinationResult? result)
     {
-        if (_asked.Remove(ticket, out var then))
+        if (_pendingCallbacks.Remove(ticket, out var callback))
         {
-            Expire(now); // an answer never restores an expired lease
-            then(now, result);
+            CheckExpiry(now); // an answer never restores an expired lease
+            callback(now, result);
             Update(now);
         }
     }
 
     /// <summary>Handles a notification that a lock was granted.</summary>
-    public void OnEvent(in Moment now, in CoordinationEvent changed)
+    public void OnEvent(in Moment now, in CoordinationEvent notification)
     {
-        Expire(now);
-        if (changed.Lease != 0 && changed.Lease == _lease)
+        CheckExpiry(now);
+        if (notification.Lease != 0 && notification.Lease == _lease)
         {
-            OnGranted(changed.Request, changed.Token);
+            OnGranted(notification.Request, notification.Token);
             Update(now);
         }
     }
@@ -89,55 +89,55 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
         CheckLease(now);
         foreach (var claim in _claims.Values.ToArray())
         {
-            if (claim.Stage is ClaimStage.Wanted or ClaimStage.InLine && claim.Deadline <= now.Ticks)
+            if (claim.Stage is ClaimStage.Pending or ClaimStage.Queued && claim.Deadline <= now.Ticks)
             {
-                Refuse(claim, claim.Stage == ClaimStage.InLine ? LockUpdateKind.Refused : LockUpdateKind.TimedOut);
+                Refuse(claim, claim.Stage == ClaimStage.Queued ? LockUpdateKind.Refused : LockUpdateKind.TimedOut);
             }
 
-            if (_lease == 0 && claim.Stage == ClaimStage.Released)
+            if (_lease == 0 && claim.Stage == ClaimStage.Releasing)
             {
                 _claims.Remove(claim.Number); // the request ended with the lease, so there is nothing to release
             }
-            else if (_lease != 0 && claim.Asking == 0 && claim.Stage is ClaimStage.Wanted or ClaimStage.Released)
+            else if (_lease != 0 && claim.PendingTicket == 0 && claim.Stage is ClaimStage.Pending or ClaimStage.Releasing)
             {
-                Ask(now, claim);
+                SendRequestOrRelease(now, claim);
             }
         }
     }
 
-    private void Ask(in Moment now, LockClaim claim)
+    private void SendRequestOrRelease(in Moment now, LockClaim claim)
     {
-        var isRelease = claim.Stage == ClaimStage.Released;
+        var isRelease = claim.Stage == ClaimStage.Releasing;
         CoordinationChange change = isRelease
             ? new ReleaseLock(_lease, claim.Number, claim.Next)
             : new RequestLock(_lease, claim.Number, claim.Name, claim.Terms, claim.Waits);
         var ticket = _lastTicket + 1;
-        claim.Asking = ticket;
+        claim.PendingTicket = ticket;
         Send(now, change, leaseTime, (_, result) =>
         {
-            if (claim.Asking != ticket)
+            if (claim.PendingTicket != ticket)
             {
                 return; // the answer belongs to an earlier lease
             }
 
-            claim.Asking = 0;
+            claim.PendingTicket = 0;
             if (isRelease && result is not null)
             {
                 _claims.Remove(claim.Number);
             }
             else if (result is not null)
             {
-                OnAnswer(claim, result);
+                OnRequestResult(claim, result);
             }
         });
     }
 
-    private void OnAnswer(LockClaim claim, CoordinationResult result)
+    private void OnRequestResult(LockClaim claim, CoordinationResult result)
     {
         switch (result.Outcome)
         {
             case CoordinationOutcome.Done or CoordinationOutcome.Waiting:
-                claim.Stage = claim.Stage == ClaimStage.Wanted ? ClaimStage.InLine : claim.Stage;
+                claim.Stage = claim.Stage == ClaimStage.Pending ? ClaimStage.Queued : claim.Stage;
                 if (result.Outcome == CoordinationOutcome.Done)
                 {
                     OnGranted(claim.Number, result.Number);
@@ -159,14 +159,14 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     {
         if (!_claims.TryGetValue(request, out var claim))
         {
-            claim = new LockClaim(request, "", LockTerms.Exclusive, waits: false, deadline: 0) { Stage = ClaimStage.Released };
+            claim = new LockClaim(request, "", LockTerms.Exclusive, waits: false, deadline: 0) { Stage = ClaimStage.Releasing };
             _claims.Add(request, claim);
         }
-        else if (_term is null)
+        else if (_validity is null)
         {
             return; // ignore the grant while the lease is not known to be valid; the reply to the next renewal lists the lock again
         }
-        else if (claim.Stage is ClaimStage.Wanted or ClaimStage.InLine)
+        else if (claim.Stage is ClaimStage.Pending or ClaimStage.Queued)
         {
             (claim.Stage, claim.Token) = (ClaimStage.Held, token);
             outbox.Updates.Add(new LockUpdate(request, LockUpdateKind.Granted, token));
@@ -175,16 +175,16 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
 
     private void Refuse(LockClaim claim, LockUpdateKind kind, CoordinationOutcome outcome = CoordinationOutcome.Refused, long number = 0)
     {
-        if (claim.Stage != ClaimStage.Released)
+        if (claim.Stage != ClaimStage.Releasing)
         {
-            claim.Stage = ClaimStage.Released;
+            claim.Stage = ClaimStage.Releasing;
             outbox.Updates.Add(new LockUpdate(claim.Number, kind, Outcome: outcome, Number: number));
         }
     }
 
-    private void Send(in Moment now, CoordinationChange change, TimeSpan patience, Action<Moment, CoordinationResult?> then)
+    private void Send(in Moment now, CoordinationChange change, TimeSpan timeout, Action<Moment, CoordinationResult?> callback)
     {
-        _asked.Add(++_lastTicket, then);
-        outbox.Changes.Add((_lastTicket, change, now.Ticks + patience.Ticks));
+        _pendingCallbacks.Add(++_lastTicket, callback);
+        outbox.Changes.Add((_lastTicket, change, now.Ticks + timeout.Ticks));
     }
 }

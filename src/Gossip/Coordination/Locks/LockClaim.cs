@@ -18,7 +18,7 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
     public ClaimStage Stage { get; set; }
 
     /// <summary>The ticket (local id) of the operation in flight for this request; 0 if there is none.</summary>
-    public long Asking { get; set; }
+    public long PendingTicket { get; set; }
 
     /// <summary>The fencing token, once the lock is held.</summary>
     public long Token { get; set; }
@@ -31,14 +31,14 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
 internal enum ClaimStage
 {
     /// <summary>The request has not been answered under the node's current lease.</summary>
-    Wanted,
+    Pending,
 
     /// <summary>The request is in the lock's queue.</summary>
-    InLine,
+    Queued,
 
     /// <summary>This node holds the lock.</summary>
     Held,
 
     /// <summary>This node is done with the request, but its release has yet to be committed.</summary>
-    Released,
+    Releasing,
 }

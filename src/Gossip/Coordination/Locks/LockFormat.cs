@@ -28,14 +28,14 @@ internal static class LockFormat
         var mark = writer.Begin(field);
         writer.Number(LeaseNumberField, (ulong)number);
         AgreementFields.Write(ref writer, OwnerField, lease.Owner);
-        writer.Number(TimeField, (ulong)lease.Time.Ticks);
+        writer.Number(TimeField, (ulong)lease.Duration.Ticks);
         writer.Text(AddressField, lease.Address);
         writer.Flag(WatchesField, lease.Watches);
         writer.Raw(lease.Unknown.Span);
         writer.End(mark);
     }
 
-    public static bool TryReadLease(ReadOnlySpan<byte> bytes, CoordinationStateBuilder parts)
+    public static bool TryReadLease(ReadOnlySpan<byte> bytes, CoordinationStateBuilder builder)
     {
         ulong number = 0, time = 0;
         var owner = default(NodeInstance);
@@ -68,7 +68,7 @@ internal static class LockFormat
         }
 
         return good && !reader.Malformed && (number | time) <= long.MaxValue
-            && parts.Leases.TryAdd((long)number, new NodeLease(owner, TimeSpan.FromTicks((long)time), address)
+            && builder.Leases.TryAdd((long)number, new NodeLease(owner, TimeSpan.FromTicks((long)time), address)
             {
                 Watches = watches,
                 Unknown = unknown.Encoded,
@@ -85,16 +85,16 @@ internal static class LockFormat
             Write(ref writer, HolderField, token, request);
         }
 
-        foreach (var (place, request) in state.Waiting)
+        foreach (var (position, request) in state.Waiting)
         {
-            Write(ref writer, WaitingField, place, request);
+            Write(ref writer, WaitingField, position, request);
         }
 
         writer.Raw(state.Unknown.Span);
         writer.End(mark);
     }
 
-    public static bool TryReadLock(ReadOnlySpan<byte> bytes, CoordinationStateBuilder parts)
+    public static bool TryReadLock(ReadOnlySpan<byte> bytes, CoordinationStateBuilder builder)
     {
         var (name, permits, good) = ("", 0, true);
         Dictionary<long, LockRequest> holders = [], waiting = [];
@@ -122,7 +122,7 @@ internal static class LockFormat
             }
         }
 
-        return good && !reader.Malformed && holders.Count + waiting.Count > 0 && parts.Names.TryAdd(name, new LockState(permits)
+        return good && !reader.Malformed && holders.Count + waiting.Count > 0 && builder.LocksByName.TryAdd(name, new LockState(permits)
         {
             Holders = ImmutableSortedDictionary.CreateRange(holders),
             Waiting = ImmutableSortedDictionary.CreateRange(waiting),

@@ -18,7 +18,7 @@ internal sealed record LockState(int Permits)
     public bool IsEmpty => Holders.IsEmpty && Waiting.IsEmpty;
 
     /// <summary>Whether a request could hold the lock together with those that hold it now.</summary>
-    public bool Admits(bool isShared)
+    public bool CanGrant(bool isShared)
     {
         if (Holders.IsEmpty)
         {

@@ -50,7 +50,7 @@ internal sealed record LockTable
 
     public static int SizeOf(LockRequest request) => CoordinationLimits.Overhead + request.Unknown.Length;
 
-    public LockTable Open(NodeLease lease, long number) =>
+    public LockTable AddLease(NodeLease lease, long number) =>
         (this with { Leases = Leases.Add(number, lease), Bytes = Bytes + SizeOf(lease) }).Watch(number, lease.Watches);
 
     /// <summary>Records whether the node that owns a lease receives change notifications.</summary>
@@ -75,14 +75,14 @@ internal sealed record LockTable
     /// <summary>Adds a request to a lock's queue, and grants it immediately if possible.</summary>
     public LockTable Add(string name, LockTerms terms, LockRequest request, ref long version)
     {
-        var (before, place) = (Locks.GetValueOrDefault(name), ++version);
-        var state = before ?? new LockState(terms.Permits);
+        var (existing, position) = (Locks.GetValueOrDefault(name), ++version);
+        var state = existing ?? new LockState(terms.Permits);
         var lease = Leases[request.Lease];
         var table = this with
         {
-            Leases = Leases.SetItem(request.Lease, lease with { Requests = lease.Requests.Add(request.Number, (name, place)) }),
-            Locks = Locks.SetItem(name, state with { Waiting = state.Waiting.Add(place, request) }),
-            Bytes = Bytes + SizeOf(request) + (before is null ? SizeOf(name, state) : 0),
+            Leases = Leases.SetItem(request.Lease, lease with { Requests = lease.Requests.Add(request.Number, (name, position)) }),
+            Locks = Locks.SetItem(name, state with { Waiting = state.Waiting.Add(position, request) }),
+            Bytes = Bytes + SizeOf(request) + (existing is null ? SizeOf(name, state) : 0),
         };
         return table.Grant(name, ref version);
     }
@@ -95,7 +95,7 @@ internal sealed record LockTable
     /// <param name="ended">Receives the token of the lock, if the request held it.</param>
     public LockTable Remove(long lease, long request, NodeId next, ref long version, ICollection<long> ended)
     {
-        if (!Leases.TryGetValue(lease, out var owner) || !owner.Requests.TryGetValue(request, out var claim))
+        if (!Leases.TryGetValue(lease, out var nodeLease) || !nodeLease.Requests.TryGetValue(request, out var claim))
         {
             return this;
         }
@@ -113,7 +113,7 @@ internal sealed record LockTable
 
         var table = this with
         {
-            Leases = Leases.SetItem(lease, owner with { Requests = owner.Requests.Remove(request) }),
+            Leases = Leases.SetItem(lease, nodeLease with { Requests = nodeLease.Requests.Remove(request) }),
             Locks = state.IsEmpty ? Locks.Remove(claim.Lock) : Locks.SetItem(claim.Lock, state),
             Grants = isHeld ? Grants.Remove(new LockGrant(claim.Key)) : Grants,
             Bytes = Bytes - SizeOf(removed) - (state.IsEmpty ? SizeOf(claim.Lock, state) : 0),
@@ -123,27 +123,27 @@ internal sealed record LockTable
             return table;
         }
 
-        table = next.IsNone || IsPaused ? table : table.Prefer(claim.Lock, next, ref version);
+        table = next.IsNone || IsPaused ? table : table.GrantAheadOfQueue(claim.Lock, next, ref version);
         return table.Grant(claim.Lock, ref version);
     }
 
     /// <summary>Ends a lease. Its locks pass to the next waiting requests.</summary>
-    public LockTable End(long lease, ref long version, ICollection<long> ended)
+    public LockTable EndLease(long lease, ref long version, ICollection<long> ended)
     {
-        if (!Leases.TryGetValue(lease, out var owner))
+        if (!Leases.TryGetValue(lease, out var nodeLease))
         {
             return this;
         }
 
         // Waiting requests are removed first. Otherwise the node could be granted a lock that it is about to lose.
         var table = this;
-        foreach (var (request, claim) in owner.Requests.OrderBy(request => Locks[request.Value.Lock].Holders.ContainsKey(request.Value.Key)))
+        foreach (var (request, claim) in nodeLease.Requests.OrderBy(request => Locks[request.Value.Lock].Holders.ContainsKey(request.Value.Key)))
         {
             table = table.Remove(lease, request, default, ref version, ended);
         }
 
         ended.Add(lease);
-        return table with { Leases = table.Leases.Remove(lease), Watching = table.Watching.Remove(lease), Bytes = table.Bytes - SizeOf(owner) };
+        return table with { Leases = table.Leases.Remove(lease), Watching = table.Watching.Remove(lease), Bytes = table.Bytes - SizeOf(nodeLease) };
     }
 
     /// <summary>Ends the pause (see <see cref="IsPaused"/>), and grants locks to the waiting requests.</summary>
@@ -165,43 +165,43 @@ internal sealed record LockTable
         var table = this;
         while (!table.IsPaused && table.Locks[name] is { Waiting.IsEmpty: false } state)
         {
-            var (place, request) = state.Waiting.First();
-            if (!state.Admits(request.IsShared))
+            var (position, request) = state.Waiting.First();
+            if (!state.CanGrant(request.IsShared))
             {
                 break;
             }
 
-            table = table.Grant(name, place, ++version);
+            table = table.Grant(name, position, ++version);
         }
 
         return table;
     }
 
     /// <summary>Grants a lock to the given node ahead of the queue, if the node is waiting for it and can hold it now.</summary>
-    private LockTable Prefer(string name, NodeId node, ref long version)
+    private LockTable GrantAheadOfQueue(string name, NodeId node, ref long version)
     {
         var state = Locks[name];
-        foreach (var (place, request) in state.Waiting)
+        foreach (var (position, request) in state.Waiting)
         {
             if (Leases[request.Lease].Owner.Id == node)
             {
-                return state.Admits(request.IsShared) ? Grant(name, place, ++version) : this;
+                return state.CanGrant(request.IsShared) ? Grant(name, position, ++version) : this;
             }
         }
 
         return this;
     }
 
-    private LockTable Grant(string name, long place, long token)
+    private LockTable Grant(string name, long position, long token)
     {
         var state = Locks[name];
-        var request = state.Waiting[place];
+        var request = state.Waiting[position];
         var lease = Leases[request.Lease];
         return this with
         {
             Leases = Leases.SetItem(request.Lease, lease with { Requests = lease.Requests.SetItem(request.Number, (name, token)) }),
-            Locks = Locks.SetItem(name, state with { Holders = state.Holders.Add(token, request), Waiting = state.Waiting.Remove(place) }),
-            Grants = Grants.Add(new LockGrant(token, request.Lease, request.Number, HasWaited: token > place + 1)),
+            Locks = Locks.SetItem(name, state with { Holders = state.Holders.Add(token, request), Waiting = state.Waiting.Remove(position) }),
+            Grants = Grants.Add(new LockGrant(token, request.Lease, request.Number, HasWaited: token > position + 1)),
         };
     }
 }

@@ -7,7 +7,7 @@ internal sealed class LockUsage(ICoordinationNode node)
     private long _held;
     private long _acquired;
     private long _lost;
-    private long _waited;
+    private long _waitedTicks;
 
     /// <summary>The number of requests that are waiting.</summary>
     public long Waiting => Volatile.Read(ref _waiting);
@@ -22,15 +22,15 @@ internal sealed class LockUsage(ICoordinationNode node)
     public long Lost => Volatile.Read(ref _lost);
 
     /// <summary>The total time spent waiting for the locks that were acquired.</summary>
-    public TimeSpan Waited => new(Volatile.Read(ref _waited));
+    public TimeSpan Waited => new(Volatile.Read(ref _waitedTicks));
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan patience, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var start = TimeProvider.System.GetTimestamp();
         Interlocked.Increment(ref _waiting);
         try
         {
-            return await node.Coordination.AcquireAsync(name, terms, patience, cancellationToken).ConfigureAwait(false) is { } held
+            return await node.Coordination.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false) is { } held
                 ? Track(held, TimeProvider.System.GetElapsedTime(start))
                 : null;
         }
@@ -40,15 +40,15 @@ internal sealed class LockUsage(ICoordinationNode node)
         }
     }
 
-    private UsedLock Track(IHeldLock held, TimeSpan waited)
+    private TrackedLock Track(IHeldLock held, TimeSpan waited)
     {
         Interlocked.Increment(ref _held);
         Interlocked.Increment(ref _acquired);
-        Interlocked.Add(ref _waited, waited.Ticks);
+        Interlocked.Add(ref _waitedTicks, waited.Ticks);
         node.Report(new LockAcquired(held.Name, held.Token, waited));
-        var used = new UsedLock(held, OnEnd);
-        held.Lost.UnsafeRegister(static used => ((UsedLock)used!).End(isLost: true), used);
-        return used;
+        var tracked = new TrackedLock(held, OnEnd);
+        held.Lost.UnsafeRegister(static tracked => ((TrackedLock)tracked!).End(isLost: true), tracked);
+        return tracked;
     }
 
     private void OnEnd(IHeldLock held, bool isLost)
@@ -59,7 +59,7 @@ internal sealed class LockUsage(ICoordinationNode node)
     }
 
     /// <summary>Wraps a lock to report its end exactly once, as either released or lost.</summary>
-    private sealed class UsedLock(IHeldLock held, Action<IHeldLock, bool> onEnd) : IHeldLock
+    private sealed class TrackedLock(IHeldLock held, Action<IHeldLock, bool> onEnd) : IHeldLock
     {
         private int _hasEnded;
 

@@ -4,9 +4,9 @@ namespace Gossip.Coordination;
 
 /// <summary>The lease of one generation of a node, that is, of one run of its process. When the lease ends, the node loses all its locks.</summary>
 /// <param name="Owner">The node, with its generation.</param>
-/// <param name="Time">How long the lease lasts after each renewal.</param>
+/// <param name="Duration">How long the lease lasts after each renewal.</param>
 /// <param name="Address">The address of the node, used only for display.</param>
-internal sealed record NodeLease(NodeInstance Owner, TimeSpan Time, string Address)
+internal sealed record NodeLease(NodeInstance Owner, TimeSpan Duration, string Address)
 {
     /// <summary>Whether the node is notified when the state of the locks or the store changes.</summary>
     public bool Watches { get; init; }

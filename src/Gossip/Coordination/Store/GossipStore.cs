@@ -83,7 +83,7 @@ public sealed class GossipStore
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     public async Task<StoreEntry?> SetAsync(string key, MessagePayload value, SetOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var result = await WriteAsync(Begin().Set(key, value, options), cancellationToken).ConfigureAwait(false);
+        var result = await WriteAsync(CreateTransaction().Set(key, value, options), cancellationToken).ConfigureAwait(false);
         return result is null ? null : ToPublicEntry(new StoredEntry(key, value.Kind, value.Encoded, result.Version));
     }
 
@@ -110,7 +110,7 @@ public sealed class GossipStore
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     public async Task<bool> DeleteAsync(string key, long? ifVersion = null, CancellationToken cancellationToken = default)
     {
-        var transaction = Begin().Delete(key);
+        var transaction = CreateTransaction().Delete(key);
         _ = ifVersion is { } version ? transaction.IfVersion(key, version) : transaction.IfExists(key);
         return await WriteAsync(transaction, cancellationToken).ConfigureAwait(false) is not null;
     }
@@ -129,7 +129,7 @@ public sealed class GossipStore
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     public async Task<long> IncrementAsync(string key, long amount = 1, CancellationToken cancellationToken = default) =>
-        (await WriteAsync(Begin().Increment(key, amount), cancellationToken).ConfigureAwait(false))!.Number;
+        (await WriteAsync(CreateTransaction().Increment(key, amount), cancellationToken).ConfigureAwait(false))!.Number;
 
     /// <summary>Commits several changes atomically: all of them if all conditions hold, otherwise none.</summary>
     /// <param name="build">A callback that adds the changes and conditions to the transaction.</param>
@@ -152,7 +152,7 @@ public sealed class GossipStore
     public async Task<bool> CommitAsync(Action<StoreTransaction> build, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(build);
-        var transaction = Begin();
+        var transaction = CreateTransaction();
         build(transaction);
         return await WriteAsync(transaction, cancellationToken).ConfigureAwait(false) is not null;
     }
@@ -187,7 +187,7 @@ public sealed class GossipStore
         }
     }
 
-    private StoreTransaction Begin() => new(_types);
+    private StoreTransaction CreateTransaction() => new(_types);
 
     private StoreEntry? ToPublicEntry(StoredEntry? entry) => entry is null ? null : new StoreEntry(entry, _types);
 
@@ -205,7 +205,7 @@ public sealed class GossipStore
                 return null;
             case CoordinationOutcome.Ended:
                 throw new LockLostException(transaction.LostLock.Name, "nothing was written.");
-            case CoordinationOutcome.NoNumber:
+            case CoordinationOutcome.InvalidNumber:
                 throw new StoreNumberException([.. write.Edits.OfType<AddToEntry>().Select(static edit => edit.Key)]);
             case CoordinationOutcome.Full:
                 var size = (await coordination.ReadAsync(cancellationToken).ConfigureAwait(false)).Store.Bytes;

@@ -9,10 +9,10 @@ internal abstract record StoreEdit(string Key);
 /// <param name="Kind">The encoding of the value.</param>
 /// <param name="Value">The value.</param>
 /// <param name="TimeToLive">The time after which the entry is removed; zero if it does not expire.</param>
-/// <param name="EndsWith">
+/// <param name="BoundTo">
 /// The fencing token of a lock, or the number of a lease. The entry is removed when that lock or lease ends. 0 if the entry is not bound to either.
 /// </param>
-internal sealed record SetEntry(string Key, PayloadKind Kind, ReadOnlyMemory<byte> Value, TimeSpan TimeToLive = default, long EndsWith = 0) : StoreEdit(Key);
+internal sealed record SetEntry(string Key, PayloadKind Kind, ReadOnlyMemory<byte> Value, TimeSpan TimeToLive = default, long BoundTo = 0) : StoreEdit(Key);
 
 /// <summary>Removes an entry, if it exists.</summary>
 /// <param name="Key">The key.</param>

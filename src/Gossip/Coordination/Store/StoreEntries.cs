@@ -17,12 +17,12 @@ internal sealed record StoreEntries
     /// <summary>
     /// An index of the entries with a time to live, ordered by expiry time. The index is computed from <see cref="Entries"/>, so it is not stored.
     /// </summary>
-    public ImmutableSortedSet<EntryMark> Expiring { get; init; } = [];
+    public ImmutableSortedSet<EntryIndexKey> Expiring { get; init; } = [];
 
     /// <summary>
     /// An index of the entries that are removed when a lock or a lease ends. The index is computed from <see cref="Entries"/>, so it is not stored.
     /// </summary>
-    public ImmutableSortedSet<EntryMark> Bound { get; init; } = [];
+    public ImmutableSortedSet<EntryIndexKey> Bound { get; init; } = [];
 
     /// <summary>The size of the entries in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it.</summary>
     public int Bytes { get; init; }
@@ -32,12 +32,12 @@ internal sealed record StoreEntries
     public static int SizeOf(StoredEntry entry) =>
         CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(entry.Key) + entry.Value.Length + entry.Unknown.Length;
 
-    public StoredEntry? Find(string key) => Entries.TryGetValue(StoredEntry.Probe(key), out var entry) ? entry : null;
+    public StoredEntry? Find(string key) => Entries.TryGetValue(StoredEntry.ForLookup(key), out var entry) ? entry : null;
 
     /// <summary>Lists the entries whose keys start with a prefix, in ordinal order.</summary>
     public IEnumerable<StoredEntry> List(string prefix)
     {
-        var first = Entries.IndexOf(StoredEntry.Probe(prefix));
+        var first = Entries.IndexOf(StoredEntry.ForLookup(prefix));
         for (var i = first < 0 ? ~first : first; i < Entries.Count && Entries[i].Key.StartsWith(prefix, StringComparison.Ordinal); i++)
         {
             yield return Entries[i];
@@ -51,8 +51,8 @@ internal sealed record StoreEntries
         return others with
         {
             Entries = others.Entries.Add(entry),
-            Expiring = entry.Expires > TimeSpan.Zero ? others.Expiring.Add(new EntryMark(entry.Expires.Ticks, entry.Key)) : others.Expiring,
-            Bound = entry.EndsWith > 0 ? others.Bound.Add(new EntryMark(entry.EndsWith, entry.Key)) : others.Bound,
+            Expiring = entry.Expires > TimeSpan.Zero ? others.Expiring.Add(new EntryIndexKey(entry.Expires.Ticks, entry.Key)) : others.Expiring,
+            Bound = entry.BoundTo > 0 ? others.Bound.Add(new EntryIndexKey(entry.BoundTo, entry.Key)) : others.Bound,
             Bytes = others.Bytes + SizeOf(entry),
             Log = Log.Add(new StoredChange(entry.Version, entry.Key, entry), before),
         };
@@ -75,9 +75,9 @@ internal sealed record StoreEntries
     }
 
     /// <summary>Removes the entries that are bound to the given fencing token or lease number.</summary>
-    public StoreEntries End(long number, long version)
+    public StoreEntries RemoveBoundTo(long number, long version)
     {
-        var (remaining, first) = (this, Bound.IndexOf(new EntryMark(number, "")));
+        var (remaining, first) = (this, Bound.IndexOf(new EntryIndexKey(number, "")));
         for (var i = first < 0 ? ~first : first; i < Bound.Count && Bound[i].Number == number; i++)
         {
             remaining = remaining.Remove(Bound[i].Key, version);
@@ -89,7 +89,7 @@ internal sealed record StoreEntries
     /// <summary>
     /// Adds an amount to the integer in an entry. A missing entry counts as 0. Returns null if the entry is not an integer, or if the sum would overflow.
     /// </summary>
-    public static long? Add(StoredEntry? entry, long amount)
+    public static long? ComputeSum(StoredEntry? entry, long amount)
     {
         if (entry is null)
         {
@@ -107,14 +107,14 @@ internal sealed record StoreEntries
     private StoreEntries Without(string key) => Find(key) is not { } entry ? this : this with
     {
         Entries = Entries.Remove(entry),
-        Expiring = Expiring.Remove(new EntryMark(entry.Expires.Ticks, key)),
-        Bound = Bound.Remove(new EntryMark(entry.EndsWith, key)),
+        Expiring = Expiring.Remove(new EntryIndexKey(entry.Expires.Ticks, key)),
+        Bound = Bound.Remove(new EntryIndexKey(entry.BoundTo, key)),
         Bytes = Bytes - SizeOf(entry),
     };
 }
 
 /// <summary>An index item that sorts entries by a number (an expiry time, a fencing token or a lease number), and then by key.</summary>
-internal readonly record struct EntryMark(long Number, string Key) : IComparable<EntryMark>
+internal readonly record struct EntryIndexKey(long Number, string Key) : IComparable<EntryIndexKey>
 {
-    public int CompareTo(EntryMark other) => Number != other.Number ? Number.CompareTo(other.Number) : string.CompareOrdinal(Key, other.Key);
+    public int CompareTo(EntryIndexKey other) => Number != other.Number ? Number.CompareTo(other.Number) : string.CompareOrdinal(Key, other.Key);
 }

@@ -10,7 +10,7 @@ internal static class StoreFormat
     private const int ValueField = 3;
     private const int VersionField = 4;
     private const int ExpiresField = 5;
-    private const int EndsWithField = 6;
+    private const int BoundToField = 6;
 
     private const int ChangeVersionField = 1;
     private const int ChangeKeyField = 2;
@@ -25,7 +25,7 @@ internal static class StoreFormat
         writer.Bytes(ValueField, entry.Value.Span);
         writer.Number(VersionField, (ulong)entry.Version);
         writer.Number(ExpiresField, (ulong)entry.Expires.Ticks);
-        writer.Number(EndsWithField, (ulong)entry.EndsWith);
+        writer.Number(BoundToField, (ulong)entry.BoundTo);
         writer.Raw(entry.Unknown.Span);
         writer.End(mark);
     }
@@ -34,7 +34,7 @@ internal static class StoreFormat
     {
         var (key, kind, good) = ("", 0, true);
         ReadOnlySpan<byte> value = default;
-        ulong version = 0, expires = 0, endsWith = 0;
+        ulong version = 0, expires = 0, boundTo = 0;
         var unknown = default(UnknownFields);
         var reader = new WireReader(bytes);
         while (good && reader.Next())
@@ -56,8 +56,8 @@ internal static class StoreFormat
                 case ExpiresField:
                     reader.Read(ref expires);
                     break;
-                case EndsWithField:
-                    reader.Read(ref endsWith);
+                case BoundToField:
+                    reader.Read(ref boundTo);
                     break;
                 default:
                     unknown.Add(reader);
@@ -68,10 +68,10 @@ internal static class StoreFormat
         entry = new StoredEntry(key, (PayloadKind)kind, value.ToArray(), (long)version)
         {
             Expires = TimeSpan.FromTicks((long)expires),
-            EndsWith = (long)endsWith,
+            BoundTo = (long)boundTo,
             Unknown = unknown.Encoded,
         };
-        return good && !reader.Malformed && (version | expires | endsWith) <= long.MaxValue;
+        return good && !reader.Malformed && (version | expires | boundTo) <= long.MaxValue;
     }
 
     /// <summary>
@@ -93,7 +93,7 @@ internal static class StoreFormat
         writer.End(mark);
     }
 
-    public static bool TryReadChange(ReadOnlySpan<byte> bytes, CoordinationStateBuilder parts)
+    public static bool TryReadChange(ReadOnlySpan<byte> bytes, CoordinationStateBuilder builder)
     {
         ulong version = 0;
         var (key, isCurrent, good) = ("", false, true);
@@ -122,7 +122,7 @@ internal static class StoreFormat
             }
         }
 
-        parts.Changes.Add((new StoredChange((long)version, key, entry) { Unknown = unknown.Encoded }, isCurrent));
+        builder.Changes.Add((new StoredChange((long)version, key, entry) { Unknown = unknown.Encoded }, isCurrent));
         return good && !reader.Malformed && version <= long.MaxValue;
     }
 }

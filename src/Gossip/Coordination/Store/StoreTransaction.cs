@@ -31,14 +31,14 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
-    public StoreTransaction IfAbsent(string key) => If(StoreConditionKind.Absent, key);
+    public StoreTransaction IfAbsent(string key) => AddCondition(StoreConditionKind.Absent, key);
 
     /// <summary>Commits only if an entry exists.</summary>
     /// <param name="key">The key.</param>
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
-    public StoreTransaction IfExists(string key) => If(StoreConditionKind.Exists, key);
+    public StoreTransaction IfExists(string key) => AddCondition(StoreConditionKind.Exists, key);
 
     /// <summary>Commits only if an entry still has the given version.</summary>
     /// <param name="key">The key.</param>
@@ -46,7 +46,7 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
-    public StoreTransaction IfVersion(string key, long version) => If(StoreConditionKind.Version, key, version);
+    public StoreTransaction IfVersion(string key, long version) => AddCondition(StoreConditionKind.Version, key, version);
 
     /// <summary>
     /// Commits only if a lock is still held. The store checks the lock at the moment of the commit. If it is lost, the commit throws a
@@ -58,7 +58,7 @@ public sealed class StoreTransaction
     {
         ArgumentNullException.ThrowIfNull(held);
         _locks.Add(held);
-        return If(StoreConditionKind.Held, held.Name, held.Token);
+        return AddCondition(StoreConditionKind.Held, held.Name, held.Token);
     }
 
     /// <summary>Writes an entry.</summary>
@@ -72,7 +72,7 @@ public sealed class StoreTransaction
     public StoreTransaction Set(string key, MessagePayload value, SetOptions? options = null)
     {
         options ??= new SetOptions();
-        CoordinationLimitException.Checked(key, "the key");
+        CoordinationLimitException.ValidateName(key, "the key");
         if (value.Size > GossipStore.MaxValueSize)
         {
             throw new CoordinationLimitException($"The size in bytes of the value of '{key}'", value.Size, GossipStore.MaxValueSize, "Keep large data elsewhere, and store only its location.");
@@ -86,12 +86,12 @@ public sealed class StoreTransaction
         _ = options.IfAbsent ? IfAbsent(key) : this;
         _ = options.IfVersion is { } version ? IfVersion(key, version) : this;
         _ = options.While is { } held ? While(held) : this;
-        if (options.BoundTo is { } end)
+        if (options.BoundTo is { } boundLock)
         {
-            _locks.Add(end);
+            _locks.Add(boundLock);
         }
 
-        return Change(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), value.Size);
+        return AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), value.Size);
     }
 
     /// <summary>Writes an entry whose value is text, bytes or an object of a registered type.</summary>
@@ -105,7 +105,7 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text, or the transaction already changes it.</exception>
-    public StoreTransaction Delete(string key) => Change(new DeleteEntry(CoordinationLimitException.Checked(key, "the key")));
+    public StoreTransaction Delete(string key) => AddEdit(new DeleteEntry(CoordinationLimitException.ValidateName(key, "the key")));
 
     /// <summary>Adds an amount to the whole number in an entry. An entry that does not exist counts as 0.</summary>
     /// <param name="key">The key. A transaction can change each key only once.</param>
@@ -113,7 +113,7 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text, or the transaction already changes it.</exception>
-    public StoreTransaction Increment(string key, long amount) => Change(new AddToEntry(CoordinationLimitException.Checked(key, "the key"), amount));
+    public StoreTransaction Increment(string key, long amount) => AddEdit(new AddToEntry(CoordinationLimitException.ValidateName(key, "the key"), amount));
 
     internal WriteStore Build()
     {
@@ -123,13 +123,13 @@ public sealed class StoreTransaction
             : new WriteStore([.. _conditions], [.. _edits.Values]);
     }
 
-    private StoreTransaction If(StoreConditionKind kind, string key, long number = 0)
+    private StoreTransaction AddCondition(StoreConditionKind kind, string key, long number = 0)
     {
-        _conditions.Add(new StoreCondition(kind, CoordinationLimitException.Checked(key, "the key"), number));
+        _conditions.Add(new StoreCondition(kind, CoordinationLimitException.ValidateName(key, "the key"), number));
         return this;
     }
 
-    private StoreTransaction Change(StoreEdit edit, int size = 0)
+    private StoreTransaction AddEdit(StoreEdit edit, int size = 0)
     {
         Size += System.Text.Encoding.UTF8.GetByteCount(edit.Key) + size + CoordinationLimits.Overhead;
         return _edits.TryAdd(edit.Key, edit) ? this : throw new ArgumentException($"The transaction changes '{edit.Key}' twice. Change each key once.", nameof(edit));

@@ -13,7 +13,7 @@ internal sealed record StoredEntry(string Key, PayloadKind Kind, ReadOnlyMemory<
     /// <summary>
     /// The fencing token of a lock, or the number of a lease. The entry is removed when that lock or lease ends. 0 if the entry is not bound to either.
     /// </summary>
-    public long EndsWith { get; init; }
+    public long BoundTo { get; init; }
 
     /// <summary>Encoded fields that only newer library versions understand. They are written back unchanged.</summary>
     public ReadOnlyMemory<byte> Unknown { get; init; }
@@ -22,7 +22,7 @@ internal sealed record StoredEntry(string Key, PayloadKind Kind, ReadOnlyMemory<
     public static Comparer<StoredEntry> ByKey { get; } = Comparer<StoredEntry>.Create(static (a, b) => string.CompareOrdinal(a.Key, b.Key));
 
     /// <summary>Creates a placeholder entry for looking up a key in a sorted set.</summary>
-    public static StoredEntry Probe(string key) => new(key, default, default, 0);
+    public static StoredEntry ForLookup(string key) => new(key, default, default, 0);
 }
 
 /// <summary>One change of one entry.</summary>

@@ -11,7 +11,7 @@ internal sealed record DnsAnswer(string Owner, IReadOnlyList<DnsRecord> Records)
     public const int MaxAliases = 8;
 
     /// <summary>Follows the aliases that are in the response.</summary>
-    public static DnsAnswer Of(DnsResponse response)
+    public static DnsAnswer FromResponse(DnsResponse response)
     {
         var owner = response.Question.Name;
         for (var aliases = 0; ; aliases++)
@@ -37,22 +37,22 @@ internal sealed record DnsAnswer(string Owner, IReadOnlyList<DnsRecord> Records)
     /// offered.
     /// </remarks>
     /// <param name="services">The records.</param>
-    /// <param name="draw">Returns a random number that is at least 0 and less than its argument.</param>
-    public static IEnumerable<DnsRecord> Arrange(IEnumerable<DnsRecord> services, Func<int, int> draw)
+    /// <param name="nextRandom">Returns a random number that is at least 0 and less than its argument.</param>
+    public static IEnumerable<DnsRecord> OrderByPriorityAndWeight(IEnumerable<DnsRecord> services, Func<int, int> nextRandom)
     {
         foreach (var group in services.Where(static record => record.Target is { Length: > 0 }).GroupBy(static record => record.Service.Priority).OrderBy(static group => group.Key))
         {
             List<DnsRecord> rest = [.. group.OrderBy(static record => record.Service.Weight)];
             while (rest.Count > 0)
             {
-                var drawn = draw(rest.Sum(static record => record.Service.Weight) + 1);
-                var at = 0;
-                for (var sum = (int)rest[0].Service.Weight; sum < drawn; sum += rest[++at].Service.Weight)
+                var threshold = nextRandom(rest.Sum(static record => record.Service.Weight) + 1);
+                var index = 0;
+                for (var sum = (int)rest[0].Service.Weight; sum < threshold; sum += rest[++index].Service.Weight)
                 {
                 }
 
-                yield return rest[at];
-                rest.RemoveAt(at);
+                yield return rest[index];
+                rest.RemoveAt(index);
             }
         }
     }

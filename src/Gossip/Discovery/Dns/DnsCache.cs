@@ -55,13 +55,13 @@ internal sealed class DnsCache
     /// </summary>
     public static TimeSpan TtlOf(DnsResponse response)
     {
-        if (DnsAnswer.Of(response).Records.Count == 0)
+        if (DnsAnswer.FromResponse(response).Records.Count == 0)
         {
-            return Least(TimeSpan.FromSeconds(response.NegativeTtl ?? 0), MaxNegativeTtl);
+            return Min(TimeSpan.FromSeconds(response.NegativeTtl ?? 0), MaxNegativeTtl);
         }
 
-        return Least(TimeSpan.FromSeconds(response.Answers.Concat(response.Additional).Min(static record => record.Ttl)), MaxTtl);
+        return Min(TimeSpan.FromSeconds(response.Answers.Concat(response.Additional).Min(static record => record.Ttl)), MaxTtl);
     }
 
-    private static TimeSpan Least(TimeSpan a, TimeSpan b) => a < b ? a : b;
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

@@ -29,14 +29,14 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     public async Task<IReadOnlyList<ServiceTarget>> FindServiceAsync(string name, CancellationToken cancellationToken)
     {
         var (answer, response) = await SearchAsync(name, DnsType.Srv, cancellationToken).ConfigureAwait(false);
-        List<DnsRecord> arranged;
+        List<DnsRecord> ordered;
         lock (_gate)
         {
-            arranged = [.. DnsAnswer.Arrange(answer.Records, _random.Next)];
+            ordered = [.. DnsAnswer.OrderByPriorityAndWeight(answer.Records, _random.Next)];
         }
 
-        return arranged.Count > 0
-            ? [.. arranged.Select(record => new ServiceTarget(record.Target!, record.Service.Port, DnsAnswer.AddressesOf(record.Target!, response)))]
+        return ordered.Count > 0
+            ? [.. ordered.Select(record => new ServiceTarget(record.Target!, record.Service.Port, DnsAnswer.AddressesOf(record.Target!, response)))]
             : throw new LookupException("the SRV record says that the domain does not offer this service");
     }
 
@@ -44,14 +44,14 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     /// <exception cref="LookupException">The host has no address, or no server answered.</exception>
     public async Task<IPAddress[]> FindHostAsync(string name, CancellationToken cancellationToken)
     {
-        var lookups = new[] { AddressesAsync(name, DnsType.A, cancellationToken), AddressesAsync(name, DnsType.Aaaa, cancellationToken) };
+        var lookups = new[] { ResolveAddressesAsync(name, DnsType.A, cancellationToken), ResolveAddressesAsync(name, DnsType.Aaaa, cancellationToken) };
         await ((Task)Task.WhenAll(lookups)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         IPAddress[] found = [.. lookups.Where(static lookup => lookup.IsCompletedSuccessfully).SelectMany(static lookup => lookup.Result)];
         return found.Length > 0 ? found : await lookups[0].ConfigureAwait(false);
     }
 
-    private async Task<IPAddress[]> AddressesAsync(string name, DnsType type, CancellationToken cancellationToken)
+    private async Task<IPAddress[]> ResolveAddressesAsync(string name, DnsType type, CancellationToken cancellationToken)
     {
         var (answer, _) = await SearchAsync(name, type, cancellationToken).ConfigureAwait(false);
         return [.. answer.Records.Select(static record => record.Address!)];
@@ -62,11 +62,11 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     /// </summary>
     private async Task<(DnsAnswer Answer, DnsResponse Response)> SearchAsync(string name, DnsType type, CancellationToken cancellationToken)
     {
-        var present = settings();
+        var currentSettings = settings();
         var problem = "";
-        foreach (var candidate in present.Candidates(name))
+        foreach (var candidate in currentSettings.Candidates(name))
         {
-            var (answer, response) = await FollowAsync(new DnsQuestion(candidate, type), present, cancellationToken).ConfigureAwait(false);
+            var (answer, response) = await QueryFollowingAliasesAsync(new DnsQuestion(candidate, type), currentSettings, cancellationToken).ConfigureAwait(false);
             if (answer.Records.Count > 0)
             {
                 return (answer, response);
@@ -84,12 +84,12 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     }
 
     /// <summary>Asks a question. If the answer is an alias without the records of its target, asks again for that target.</summary>
-    private async Task<(DnsAnswer Answer, DnsResponse Response)> FollowAsync(DnsQuestion question, DnsSettings present, CancellationToken cancellationToken)
+    private async Task<(DnsAnswer Answer, DnsResponse Response)> QueryFollowingAliasesAsync(DnsQuestion question, DnsSettings currentSettings, CancellationToken cancellationToken)
     {
         for (var hops = 0; ; hops++)
         {
-            var response = await AskAsync(question, present, cancellationToken).ConfigureAwait(false);
-            var answer = DnsAnswer.Of(response);
+            var response = await QueryAsync(question, currentSettings, cancellationToken).ConfigureAwait(false);
+            var answer = DnsAnswer.FromResponse(response);
             if (answer.Records.Count > 0 || answer.Owner == question.Name)
             {
                 return (answer, response);
@@ -104,21 +104,21 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
         }
     }
 
-    private async Task<DnsResponse> AskAsync(DnsQuestion question, DnsSettings present, CancellationToken cancellationToken)
+    private async Task<DnsResponse> QueryAsync(DnsQuestion question, DnsSettings currentSettings, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
-            if (_cache.Find(question, Now()) is { } known)
+            if (_cache.Find(question, Now()) is { } cached)
             {
-                return known;
+                return cached;
             }
         }
 
-        var exchange = new DnsExchange(question, present, NextId);
-        await DnsSocket.RunAsync(exchange, question, present.Timeout, time, cancellationToken).ConfigureAwait(false);
+        var exchange = new DnsExchange(question, currentSettings, NextId);
+        await DnsSocket.RunAsync(exchange, question, currentSettings.Timeout, time, cancellationToken).ConfigureAwait(false);
         if (exchange.Response is not { } response)
         {
-            return exchange.Refusal ?? throw new LookupException($"no DNS server answered ({exchange.Problem})");
+            return exchange.ErrorResponse ?? throw new LookupException($"no DNS server answered ({exchange.Problem})");
         }
 
         lock (_gate)

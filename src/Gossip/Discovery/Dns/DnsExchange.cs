@@ -14,16 +14,16 @@ internal sealed class DnsExchange
 {
     private readonly DnsQuestion _question;
     private readonly IReadOnlyList<IPEndPoint> _servers;
-    private readonly int _attempts;
+    private readonly int _maxAttempts;
     private readonly Func<ushort> _nextId;
     private readonly List<string> _problems = [];
-    private int _asked;
+    private int _attemptCount;
 
     public DnsExchange(in DnsQuestion question, DnsSettings settings, Func<ushort> nextId)
     {
         _question = question;
         _servers = settings.Servers;
-        _attempts = settings.Attempts * settings.Servers.Count;
+        _maxAttempts = settings.Attempts * settings.Servers.Count;
         _nextId = nextId;
         Advance();
     }
@@ -35,7 +35,7 @@ internal sealed class DnsExchange
     public DnsResponse? Response { get; private set; }
 
     /// <summary>The last answer with an error code; null when there was none.</summary>
-    public DnsResponse? Refusal { get; private set; }
+    public DnsResponse? ErrorResponse { get; private set; }
 
     /// <summary>The errors of all servers, to report if no server gave an answer.</summary>
     public string Problem => _problems.Count > 0 ? string.Join("; ", _problems.Distinct(StringComparer.Ordinal)) : "no DNS server is known";
@@ -66,7 +66,7 @@ internal sealed class DnsExchange
         }
         else
         {
-            Refusal = response;
+            ErrorResponse = response;
             OnFailed($"it answered {response.Code}");
         }
 
@@ -85,7 +85,7 @@ internal sealed class DnsExchange
 
     private void Advance()
     {
-        Next = _asked < _attempts ? new DnsAttempt(_servers[_asked % _servers.Count], _nextId(), OverTcp: false) : null;
-        _asked++;
+        Next = _attemptCount < _maxAttempts ? new DnsAttempt(_servers[_attemptCount % _servers.Count], _nextId(), OverTcp: false) : null;
+        _attemptCount++;
     }
 }

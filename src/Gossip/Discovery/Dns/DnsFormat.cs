@@ -15,7 +15,7 @@ internal static class DnsFormat
     private const int HeaderSize = 12;
     private const int QuestionTailSize = 4;
     private const int RecordTailSize = 10;
-    private const int ServiceSize = 6;
+    private const int SrvFixedSize = 6;
     private const int SoaNumbersSize = 20;
     private const ushort ClassInternet = 1;
     private const ushort FlagResponse = 0x8000;
@@ -77,14 +77,14 @@ internal static class DnsFormat
 
         var (answers, authorities, additional) = (BinaryPrimitives.ReadUInt16BigEndian(message[6..]), BinaryPrimitives.ReadUInt16BigEndian(message[8..]), BinaryPrimitives.ReadUInt16BigEndian(message[10..]));
         if (answers + authorities + additional > MaxRecords
-            || !TryReadRecords(message, ref position, answers, out var answered, out _)
+            || !TryReadRecords(message, ref position, answers, out var answerRecords, out _)
             || !TryReadRecords(message, ref position, authorities, out _, out var negativeTtl)
-            || !TryReadRecords(message, ref position, additional, out var reported, out _))
+            || !TryReadRecords(message, ref position, additional, out var additionalRecords, out _))
         {
             return false;
         }
 
-        response = head with { Answers = answered, Additional = reported, NegativeTtl = negativeTtl };
+        response = head with { Answers = answerRecords, Additional = additionalRecords, NegativeTtl = negativeTtl };
         return true;
     }
 
@@ -102,7 +102,7 @@ internal static class DnsFormat
             var tail = message[position..];
             var type = (DnsType)BinaryPrimitives.ReadUInt16BigEndian(tail);
             var isInternet = BinaryPrimitives.ReadUInt16BigEndian(tail[2..]) == ClassInternet;
-            var ttl = Ttl(tail[4..]);
+            var ttl = ReadTtl(tail[4..]);
             var size = BinaryPrimitives.ReadUInt16BigEndian(tail[8..]);
             position += RecordTailSize;
             if (message.Length - position < size)
@@ -161,10 +161,10 @@ internal static class DnsFormat
                 record = head with { Address = new IPAddress(data) };
                 position = message.Length;
                 return true;
-            case DnsType.Srv when data.Length < ServiceSize:
+            case DnsType.Srv when data.Length < SrvFixedSize:
                 return false;
             case DnsType.Srv or DnsType.Cname:
-                position += head.Type == DnsType.Srv ? ServiceSize : 0;
+                position += head.Type == DnsType.Srv ? SrvFixedSize : 0;
                 if (!DnsName.TryRead(message, ref position, out var target))
                 {
                     return false;
@@ -192,11 +192,11 @@ internal static class DnsFormat
             return false;
         }
 
-        negativeTtl = Math.Min(ttl, Ttl(message[^4..]));
+        negativeTtl = Math.Min(ttl, ReadTtl(message[^4..]));
         position = message.Length;
         return true;
     }
 
     /// <summary>Reads a TTL. A value with the highest bit set counts as 0 (RFC 2181 §8).</summary>
-    private static uint Ttl(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt32BigEndian(bytes) is var ttl && ttl <= int.MaxValue ? ttl : 0;
+    private static uint ReadTtl(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt32BigEndian(bytes) is var ttl && ttl <= int.MaxValue ? ttl : 0;
 }

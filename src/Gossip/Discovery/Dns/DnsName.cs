@@ -58,54 +58,54 @@ internal static class DnsName
         Span<char> text = stackalloc char[MaxSize];
         var length = 0;
         var usable = true;
-        var (at, start, end) = (position, position, -1);
+        var (offset, start, end) = (position, position, -1);
         while (true)
         {
-            if (at >= message.Length)
+            if (offset >= message.Length)
             {
                 return false;
             }
 
-            var size = message[at];
+            var size = message[offset];
             if (size == 0)
             {
-                position = end < 0 ? at + 1 : end;
+                position = end < 0 ? offset + 1 : end;
                 name = !usable ? null : length == 0 ? "" : new string(text[..(length - 1)]);
                 return true;
             }
 
             if ((size & PointerBits) == PointerBits)
             {
-                if (at + PointerSize > message.Length)
+                if (offset + PointerSize > message.Length)
                 {
                     return false;
                 }
 
-                var target = ((size & ~PointerBits) << 8) | message[at + 1];
+                var target = ((size & ~PointerBits) << 8) | message[offset + 1];
                 if (target >= start)
                 {
                     return false;
                 }
 
-                end = end < 0 ? at + PointerSize : end;
-                start = at = target;
+                end = end < 0 ? offset + PointerSize : end;
+                start = offset = target;
                 continue;
             }
 
             // The terminating zero byte counts towards MaxSize.
-            if ((size & PointerBits) != 0 || at + 1 + size > message.Length || length + size + 1 > MaxSize - 1)
+            if ((size & PointerBits) != 0 || offset + 1 + size > message.Length || length + size + 1 > MaxSize - 1)
             {
                 return false;
             }
 
-            foreach (var c in message.Slice(at + 1, size))
+            foreach (var c in message.Slice(offset + 1, size))
             {
                 usable &= char.IsAsciiLetterOrDigit((char)c) || c is (byte)'-' or (byte)'_';
                 text[length++] = char.ToLowerInvariant((char)c);
             }
 
             text[length++] = '.';
-            at += 1 + size;
+            offset += 1 + size;
         }
     }
 }

@@ -28,7 +28,7 @@ internal sealed record DnsSettings
 
     public IReadOnlyList<IPEndPoint> Servers { get; init; } = [];
 
-    public IReadOnlyList<string> Domains { get; init; } = [];
+    public IReadOnlyList<string> SearchDomains { get; init; } = [];
 
     /// <summary>A name with at least this many dots is first tried as it is, before any search domain is appended.</summary>
     public int Dots { get; init; } = 1;
@@ -53,9 +53,9 @@ internal sealed record DnsSettings
             string[] words = line.ToString().Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
             settings = words switch
             {
-                ["search", .. var domains] => settings with { Domains = Normalized(domains) },
-                ["domain", var domain, ..] => settings with { Domains = Normalized([domain]) },
-                ["options", .. var options] => options.Aggregate(settings, static (all, option) => all.With(option)),
+                ["search", .. var domains] => settings with { SearchDomains = Normalized(domains) },
+                ["domain", var domain, ..] => settings with { SearchDomains = Normalized([domain]) },
+                ["options", .. var options] => options.Aggregate(settings, static (all, option) => all.WithOption(option)),
                 _ => settings,
             };
             if (words is ["nameserver", var server, ..] && servers.Count < MaxServers && IPAddress.TryParse(server, out var ip))
@@ -73,13 +73,13 @@ internal sealed record DnsSettings
         server = new IPEndPoint(IPAddress.None, 0);
         if (string.IsNullOrEmpty(text)
             || !HostAndPort.TrySplit(text, out var host, out var port, out _)
-            || !IPEndPoint.TryParse(port is null ? host : $"{host}:{port}", out var read)
-            || !IsPlain(text, read.Address))
+            || !IPEndPoint.TryParse(port is null ? host : $"{host}:{port}", out var parsed)
+            || !IsStandardNotation(text, parsed.Address))
         {
             return false;
         }
 
-        server = read.Port == 0 ? new IPEndPoint(read.Address, Port) : read;
+        server = parsed.Port == 0 ? new IPEndPoint(parsed.Address, Port) : parsed;
         return true;
     }
 
@@ -89,27 +89,27 @@ internal sealed record DnsSettings
     /// </summary>
     public IEnumerable<string> Candidates(string name)
     {
-        var plain = DnsName.Normalize(name);
+        var normalized = DnsName.Normalize(name);
         if (name.EndsWith('.'))
         {
-            return [plain];
+            return [normalized];
         }
 
-        var appended = Domains.Select(domain => $"{plain}.{domain}");
-        return plain.Count(static c => c == '.') >= Dots ? [plain, .. appended] : [.. appended, plain];
+        var appended = SearchDomains.Select(domain => $"{normalized}.{domain}");
+        return normalized.Count(static c => c == '.') >= Dots ? [normalized, .. appended] : [.. appended, normalized];
     }
 
     /// <summary>
     /// Whether an address is IPv6, or IPv4 written as four decimal numbers. Legacy forms (10.1, 0177.1) are refused, because they do not mean the hosts that a
     /// reader would expect.
     /// </summary>
-    private static bool IsPlain(string text, IPAddress ip) =>
+    private static bool IsStandardNotation(string text, IPAddress ip) =>
         ip.AddressFamily == AddressFamily.InterNetworkV6 || text.StartsWith(ip.ToString(), StringComparison.Ordinal);
 
     private static string[] Normalized(string[] domains) =>
         [.. domains.Take(MaxDomains).Select(DnsName.Normalize).Where(static domain => domain.Length > 0)];
 
-    private DnsSettings With(string option)
+    private DnsSettings WithOption(string option)
     {
         var colon = option.IndexOf(':', StringComparison.Ordinal);
         if (colon < 0 || !int.TryParse(option.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var value))

@@ -14,18 +14,18 @@ internal static class DnsSocket
     private const int LengthSize = sizeof(ushort);
 
     /// <summary>The number of non-matching replies after which an attempt fails, so that a flood of forged answers does not keep the node busy.</summary>
-    private const int MaxForeignReplies = 1024;
+    private const int MaxUnmatchedReplies = 1024;
 
-    public static async Task RunAsync(DnsExchange exchange, DnsQuestion question, TimeSpan patience, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task RunAsync(DnsExchange exchange, DnsQuestion question, TimeSpan attemptTimeout, TimeProvider time, CancellationToken cancellationToken)
     {
         while (exchange.Next is { } attempt)
         {
-            using var timeout = new CancellationTokenSource(patience, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+            using var timeout = new CancellationTokenSource(attemptTimeout, time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
             try
             {
                 var query = Write(attempt, question);
-                await (attempt.OverTcp ? AskOverTcpAsync(exchange, attempt, query, either.Token) : AskOverUdpAsync(exchange, attempt, query, either.Token)).ConfigureAwait(false);
+                await (attempt.OverTcp ? QueryOverTcpAsync(exchange, attempt, query, linked.Token) : QueryOverUdpAsync(exchange, attempt, query, linked.Token)).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -44,14 +44,14 @@ internal static class DnsSocket
         return DnsFormat.TryWriteQuery(attempt.Id, question, query, out var size) ? query[..size] : throw new IOException($"'{question.Name}' is not a valid DNS name");
     }
 
-    private static async Task AskOverUdpAsync(DnsExchange exchange, DnsAttempt attempt, byte[] query, CancellationToken cancellationToken)
+    private static async Task QueryOverUdpAsync(DnsExchange exchange, DnsAttempt attempt, byte[] query, CancellationToken cancellationToken)
     {
         // A connected socket receives datagrams from this server only.
         using var socket = new Socket(attempt.Server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         await socket.ConnectAsync(attempt.Server, cancellationToken).ConfigureAwait(false);
         await socket.SendAsync(query, cancellationToken).ConfigureAwait(false);
         var buffer = new byte[MaxDatagramSize];
-        for (var foreign = 0; foreign < MaxForeignReplies; foreign++)
+        for (var unmatched = 0; unmatched < MaxUnmatchedReplies; unmatched++)
         {
             var size = await socket.ReceiveAsync(buffer, cancellationToken).ConfigureAwait(false);
             if (exchange.OnReply(buffer.AsSpan(0, size)))
@@ -63,7 +63,7 @@ internal static class DnsSocket
         exchange.OnFailed("none of its replies matched the query");
     }
 
-    private static async Task AskOverTcpAsync(DnsExchange exchange, DnsAttempt attempt, byte[] query, CancellationToken cancellationToken)
+    private static async Task QueryOverTcpAsync(DnsExchange exchange, DnsAttempt attempt, byte[] query, CancellationToken cancellationToken)
     {
         using var socket = new Socket(attempt.Server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(attempt.Server, cancellationToken).ConfigureAwait(false);

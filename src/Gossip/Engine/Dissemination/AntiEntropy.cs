@@ -40,7 +40,7 @@ internal sealed class AntiEntropy(EngineContext context)
     /// Limits how many times per sync interval a change can shorten the wait for the next exchange. Without this limit, constant changes could make the
     /// exchanges cost more than the rumours.
     /// </summary>
-    private const int ShorterWaits = 3;
+    private const int MaxResetsPerSyncInterval = 3;
 
     private readonly SyncWriter _writer = new(context);
     private readonly Func<Member, bool> _isPeer = member => member.Slot != MemberTable.LocalSlot;
@@ -48,18 +48,18 @@ internal sealed class AntiEntropy(EngineContext context)
     private long _nextPeriodic = long.MaxValue;
     private long _wait; // the average time between two periodic exchanges; 0 while they are stopped
     private long _seenChanges; // the value of Rumours.Changes when the wait was last shortened
-    private long _nextForChanges = long.MinValue / 2;
-    private long _nextForGap = long.MinValue / 2;
+    private long _earliestReset = long.MinValue / 2;
+    private long _earliestGapExchange = long.MinValue / 2;
     private NodeEndpoint _gapPeer;
     private byte? _gapVersion;
 
-    public long NextDeadline => _gapPeer.IsNone ? _nextPeriodic : Math.Min(_nextPeriodic, _nextForGap);
+    public long NextDeadline => _gapPeer.IsNone ? _nextPeriodic : Math.Min(_nextPeriodic, _earliestGapExchange);
 
     /// <summary>Starts the periodic exchanges. The first wait is short, because a new node has missed the rumours that spread while it was joining.</summary>
     public void Start()
     {
         _wait = ShortestWait;
-        _nextPeriodic = context.Now.Ticks + Spread(_wait);
+        _nextPeriodic = context.Now.Ticks + WithJitter(_wait);
     }
 
     public void Stop()
@@ -72,30 +72,30 @@ internal sealed class AntiEntropy(EngineContext context)
     public void OnTick()
     {
         var now = context.Now.Ticks;
-        if (_wait > ShortestWait && (IsBacklogged || (_seenChanges != context.Rumours.Changes && now >= _nextForChanges)))
+        if (_wait > ShortestWait && (IsBacklogged || (_seenChanges != context.Rumours.Changes && now >= _earliestReset)))
         {
             _seenChanges = context.Rumours.Changes;
-            _nextForChanges = now + (context.Timing.SyncInterval.Ticks / ShorterWaits);
+            _earliestReset = now + (context.Timing.SyncInterval.Ticks / MaxResetsPerSyncInterval);
             _wait = ShortestWait;
-            _nextPeriodic = Math.Min(_nextPeriodic, now + Spread(_wait));
+            _nextPeriodic = Math.Min(_nextPeriodic, now + WithJitter(_wait));
         }
 
-        if (!_gapPeer.IsNone && now >= _nextForGap)
+        if (!_gapPeer.IsNone && now >= _earliestGapExchange)
         {
-            _nextForGap = now + (context.Timing.GossipInterval.Ticks * GapSpacing);
-            Compare(_gapPeer, _gapVersion);
+            _earliestGapExchange = now + (context.Timing.GossipInterval.Ticks * GapSpacing);
+            StartExchange(_gapPeer, _gapVersion);
             _gapPeer = default;
         }
 
         if (now >= _nextPeriodic)
         {
             _wait = Math.Min(_wait * 2, context.Timing.SyncInterval.Ticks);
-            _nextPeriodic = now + Spread(_wait);
+            _nextPeriodic = now + WithJitter(_wait);
             if (context.PickPresent(_isPeer) is { } peer)
             {
                 var writer = context.Packets.BeginDatagram();
                 _writer.WriteDigest(ref writer, ViewDigest.BucketsFor(context.Table.Count));
-                context.Packets.ToMember(ref writer, peer);
+                context.Packets.SendWithRumours(ref writer, peer);
             }
         }
     }
@@ -106,11 +106,11 @@ internal sealed class AntiEntropy(EngineContext context)
     public void OnGap(in NodeEndpoint peer, byte? version = null) => (_gapPeer, _gapVersion) = (peer, version);
 
     /// <summary>Starts an exchange over a connection, because a datagram with the digest could be lost.</summary>
-    public void Compare(in NodeEndpoint peer, byte? version = null)
+    public void StartExchange(in NodeEndpoint peer, byte? version = null)
     {
-        var writer = context.Packets.BeginFrameIn(version);
+        var writer = context.Packets.BeginFrameWithVersion(version);
         _writer.WriteDigest(ref writer, ViewDigest.MaxBuckets);
-        context.Packets.Stream(ref writer, peer);
+        context.Packets.SendFrame(ref writer, peer);
     }
 
     /// <summary>Adds a digest of this node's view to a packet.</summary>
@@ -184,7 +184,7 @@ internal sealed class AntiEntropy(EngineContext context)
         {
             var bucket = ViewDigest.BucketOf(member.Id, (int)buckets);
             if ((mask[bucket / BitsPerByte] & (1 << (bucket % BitsPerByte))) != 0
-                && ViewDigest.IsCovered(member, context.Timing, context.Now.Ticks)
+                && ViewDigest.IsIncluded(member, context.Timing, context.Now.Ticks)
                 && IsNewer(member, theirs[member]))
             {
                 _toSend.Add(member);
@@ -218,14 +218,14 @@ internal sealed class AntiEntropy(EngineContext context)
     }
 
     /// <summary>Requests a member's missing facts from <paramref name="sender"/>, unless an earlier request is still awaiting its answer.</summary>
-    public void WantFacts(Member member, in PacketSource source, Member? sender)
+    public void RequestFacts(Member member, in PacketSource source, Member? sender)
     {
-        if (context.Now.Ticks < member.FactsWantedUntil)
+        if (context.Now.Ticks < member.FactsRequestDeadline)
         {
             return;
         }
 
-        member.FactsWantedUntil = context.Now.Ticks + (context.Timing.GossipInterval.Ticks * GapSpacing);
+        member.FactsRequestDeadline = context.Now.Ticks + (context.Timing.GossipInterval.Ticks * GapSpacing);
         var writer = context.Packets.BeginDatagram();
         var mark = writer.Begin((int)MessageKind.SyncWant);
         SyncEntry.Of(member).Write(ref writer, EntryField);
@@ -243,14 +243,14 @@ internal sealed class AntiEntropy(EngineContext context)
     private long ShortestWait => context.Timing.GossipInterval.Ticks * GapSpacing;
 
     /// <summary>Returns a random time between 0.5 and 1.5 periods, so that nodes that started together do not act in lockstep.</summary>
-    private long Spread(long period) => (period / 2) + context.Random.NextTicks(period);
+    private long WithJitter(long period) => (period / 2) + context.Random.NextTicks(period);
 
     private static int MaskSize(int buckets) => (buckets + BitsPerByte - 1) / BitsPerByte;
 
     private static bool IsNewer(Member member, in SyncEntry theirs)
     {
         var ours = SyncEntry.Of(member);
-        return theirs.Subject.Id.IsNone || ours.StateOutranks(theirs) || ours.FactsOutrank(theirs);
+        return theirs.Subject.Id.IsNone || ours.HasNewerStateThan(theirs) || ours.HasNewerFactsThan(theirs);
     }
 
     /// <summary>Sends the versions of all members in the differing buckets, in as many frames as needed.</summary>
@@ -286,7 +286,7 @@ internal sealed class AntiEntropy(EngineContext context)
                     // members and make both sides restart the exchange forever.
                     if (differing.Length < ViewDigest.MaxBuckets)
                     {
-                        Ask(source, sender);
+                        RestartExchange(source, sender);
                         return;
                     }
 
@@ -310,14 +310,14 @@ internal sealed class AntiEntropy(EngineContext context)
 
     private void WriteBucket(ref WireWriter writer, in ViewBuckets buckets, int bucket)
     {
-        for (var slot = buckets.First(bucket); slot != ViewBuckets.End; slot = buckets.After(slot))
+        for (var slot = buckets.First(bucket); slot != ViewBuckets.End; slot = buckets.Next(slot))
         {
             SyncEntry.Of(context.Table[slot]!).Write(ref writer, EntryField);
         }
     }
 
     /// <summary>Sends a digest with the maximum number of buckets, so that the other side answers with the differences.</summary>
-    private void Ask(in PacketSource source, Member? sender)
+    private void RestartExchange(in PacketSource source, Member? sender)
     {
         var writer = context.Packets.BeginFrame();
         _writer.WriteDigest(ref writer, ViewDigest.MaxBuckets);
@@ -325,10 +325,10 @@ internal sealed class AntiEntropy(EngineContext context)
     }
 
     /// <summary>
-    /// Reads the other side's versions into <paramref name="known"/>, and requests the members for which that side has newer data. Returns false if an
+    /// Reads the other side's versions into <paramref name="theirEntries"/>, and requests the members for which that side has newer data. Returns false if an
     /// entry is malformed.
     /// </summary>
-    private bool CompareEntries(ReadOnlySpan<byte> body, in SyncEntries known, in PacketSource source, Member? sender)
+    private bool CompareEntries(ReadOnlySpan<byte> body, in SyncEntries theirEntries, in PacketSource source, Member? sender)
     {
         var writer = context.Packets.BeginFrame();
         var mark = writer.Begin((int)MessageKind.SyncWant);
@@ -349,7 +349,7 @@ internal sealed class AntiEntropy(EngineContext context)
             SyncEntry ours;
             if (context.Table.TryFind(theirs.Subject.Id, out var member))
             {
-                known[member] = theirs;
+                theirEntries[member] = theirs;
                 ours = SyncEntry.Of(member);
             }
             else
@@ -357,7 +357,7 @@ internal sealed class AntiEntropy(EngineContext context)
                 ours = new SyncEntry { Subject = theirs.Subject };
             }
 
-            if (member is null || theirs.StateOutranks(ours) || theirs.FactsOutrank(ours))
+            if (member is null || theirs.HasNewerStateThan(ours) || theirs.HasNewerFactsThan(ours))
             {
                 var start = writer.Position;
                 ours.Write(ref writer, EntryField);

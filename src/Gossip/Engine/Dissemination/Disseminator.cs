@@ -16,7 +16,7 @@ internal sealed class Disseminator
     /// Eager rounds are extra rounds that a new rumour triggers, so that it does not wait for the next regular round. The interval between them is the gossip
     /// interval divided by this number.
     /// </summary>
-    private const int EagerFraction = 16;
+    private const int EagerIntervalDivisor = 16;
 
     /// <summary>The number of eager rounds after a new rumour.</summary>
     /// <remarks>
@@ -32,9 +32,9 @@ internal sealed class Disseminator
     private readonly Func<Member, bool> _isNewReceiver;
     private readonly List<int> _receivers = [];
     private int _receiver;
-    private int _ceiling;
+    private int _maxPosition;
     private int _eagerRounds;
-    private bool _usersFirst;
+    private bool _broadcastsFirst;
     private bool _ringIsDue; // a new broadcast has yet to be sent to this node's two neighbours on the Ring
     private long _nextRound = long.MaxValue;
     private long _lastRound = long.MinValue / 2;
@@ -105,18 +105,18 @@ internal sealed class Disseminator
         _receiver = receiver;
         var limit = _context.Timing.RetransmitLimit(_context.Table.PresentCount);
         var capacity = writer.Position + writer.Remaining;
-        _usersFirst = !_usersFirst;
-        if (_usersFirst)
+        _broadcastsFirst = !_broadcastsFirst;
+        if (_broadcastsFirst)
         {
             // Users' broadcasts go first in every second packet, because a single broadcast may need the whole packet.
-            _ceiling = capacity;
+            _maxPosition = capacity;
             _user.Fill(ref writer, limit, _tryWrite);
         }
 
-        _ceiling = _user.Count == 0 || _usersFirst ? capacity : capacity - (int)(writer.Remaining * UserShare);
+        _maxPosition = _user.Count == 0 || _broadcastsFirst ? capacity : capacity - (int)(writer.Remaining * UserShare);
         _system.Fill(ref writer, limit, _tryWrite);
-        _ceiling = capacity;
-        if (!_usersFirst)
+        _maxPosition = capacity;
+        if (!_broadcastsFirst)
         {
             _user.Fill(ref writer, limit, _tryWrite);
         }
@@ -136,7 +136,7 @@ internal sealed class Disseminator
         _nextRound = _system.Count + _user.Count > 0 ? _lastRound + interval : long.MaxValue;
     }
 
-    private long EagerInterval => _context.Timing.GossipInterval.Ticks / EagerFraction;
+    private long EagerInterval => _context.Timing.GossipInterval.Ticks / EagerIntervalDivisor;
 
     /// <summary>Queues a rumour. Does not queue it on a client, because all of a client's information comes from members.</summary>
     private void Enqueue(RumourKey key, FactsPosition since = default)
@@ -195,7 +195,7 @@ internal sealed class Disseminator
     {
         var start = writer.Position;
         var result = Write(ref writer, in rumour);
-        if (result == RumourResult.Written && (writer.Overflowed || writer.Position > _ceiling))
+        if (result == RumourResult.Written && (writer.Overflowed || writer.Position > _maxPosition))
         {
             writer.Rollback(start);
             return RumourResult.DoesNotFit;
@@ -232,12 +232,12 @@ internal sealed class Disseminator
             case RumourKind.Accusation:
                 // Since the rumour was queued, the slot may have been reused, or the member may have refuted the accusation. Drop the rumour unless its
                 // accuser is one of the member's current accusers.
-                if (member.Suspicion?.Accusers.Contains(rumour.Key.Accuser) != true)
+                if (member.Suspicion?.Accusers.Contains(rumour.Key.Source) != true)
                 {
                     return RumourResult.Obsolete;
                 }
 
-                WriteAccusation(ref writer, member, rumour.Key.Accuser);
+                WriteAccusation(ref writer, member, rumour.Key.Source);
                 return RumourResult.Written;
             default:
                 return _receiver == member.Slot ? KeepForOthers(member) : WriteFacts(ref writer, member, rumour.Since);
@@ -269,7 +269,7 @@ internal sealed class Disseminator
         // version of the facts (an advert). The receiver then fetches the change.
         var start = writer.Position;
         var written = FactsMessage.Write(ref writer, member, ref since);
-        if (written == FactsWritten.Rest || (written == FactsWritten.Advert && start == PacketHeader.Size))
+        if (written == FactsWritten.Complete || (written == FactsWritten.Advert && start == PacketHeader.Size))
         {
             return RumourResult.Written;
         }

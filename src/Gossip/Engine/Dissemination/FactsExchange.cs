@@ -10,7 +10,7 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
     /// <summary>
     /// The number of gossip intervals to wait for a delta after learning that a member's facts have a newer version. Then the delta is requested.
     /// </summary>
-    private const int LateIntervals = 6;
+    private const int DeltaWaitIntervals = 6;
 
     private readonly Queue<(Member Member, NodeInstance Instance, ulong Version, long Due)> _lagging = new();
 
@@ -44,8 +44,8 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
         switch (member.Facts.Apply(delta, context.Options.FactPool))
         {
             case FactsOutcome.Applied:
-                member.FactsWantedUntil = 0;
-                Changed(member);
+                member.FactsRequestDeadline = 0;
+                MarkChanged(member);
                 // A node that has just joined does not pass on facts that arrive over a connection, because the other members already know them. The
                 // exception is facts that come directly from their owner. An unknown sender counts as the owner, because it is a joining node that is
                 // sending its own facts.
@@ -56,8 +56,8 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
 
                 break;
             case FactsOutcome.Gap:
-                Changed(member);
-                antiEntropy.WantFacts(member, source, sender);
+                MarkChanged(member);
+                antiEntropy.RequestFacts(member, source, sender);
                 break;
             default:
                 break;
@@ -65,12 +65,12 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
     }
 
     /// <summary>Handles the version of a member's facts, as reported in a statement about the member.</summary>
-    public void OnVersionHeard(Member member, ulong version)
+    public void OnVersionReported(Member member, ulong version)
     {
-        if (version > member.Facts.Version && !member.FactsAwaited)
+        if (version > member.Facts.Version && !member.IsAwaitingFacts)
         {
-            member.FactsAwaited = true;
-            _lagging.Enqueue((member, member.Instance, version, context.Now.Ticks + (context.Timing.GossipInterval.Ticks * LateIntervals)));
+            member.IsAwaitingFacts = true;
+            _lagging.Enqueue((member, member.Instance, version, context.Now.Ticks + (context.Timing.GossipInterval.Ticks * DeltaWaitIntervals)));
         }
     }
 
@@ -80,10 +80,10 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
         {
             _lagging.Dequeue();
             var member = first.Member;
-            member.FactsAwaited = false;
+            member.IsAwaitingFacts = false;
             if (member.IsPresent && member.Instance == first.Instance && member.Facts.Version < first.Version && context.Table[member.Slot] == member)
             {
-                antiEntropy.WantFacts(member, default, member);
+                antiEntropy.RequestFacts(member, default, member);
             }
         }
     }
@@ -112,9 +112,9 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
         return true;
     }
 
-    private void Changed(Member member)
+    private void MarkChanged(Member member)
     {
-        member.Changed();
+        member.MarkChanged();
         context.Outbox.ViewChanged = true;
     }
 }

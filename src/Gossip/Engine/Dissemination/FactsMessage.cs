@@ -17,9 +17,9 @@ internal static class FactsMessage
         }
 
         var mark = writer.Begin((int)MessageKind.Facts);
-        writer.Hold(LengthReserve);
+        writer.ReserveTail(LengthReserve);
         var written = member.Facts.WriteDelta(ref writer, member.Instance, ref since);
-        writer.Hold(-LengthReserve);
+        writer.ReserveTail(-LengthReserve);
         writer.End(mark);
         return written;
     }

@@ -8,7 +8,7 @@ internal sealed class OwnFacts(EngineContext context)
     {
         var self = context.Self;
         var before = self.Facts.Position;
-        var mark = self.Facts.Mark();
+        var savepoint = self.Facts.CreateSavepoint();
         try
         {
             foreach (var change in changes)
@@ -25,13 +25,13 @@ internal sealed class OwnFacts(EngineContext context)
         }
         catch
         {
-            self.Facts.Restore(mark);
+            self.Facts.Restore(savepoint);
             throw;
         }
 
         if (self.Facts.Position != before)
         {
-            self.Changed();
+            self.MarkChanged();
             context.Outbox.ViewChanged = true;
             if (context.Table.Count > 1)
             {

@@ -19,19 +19,19 @@ internal static class Ring
                 continue;
             }
 
-            after = after is null || IsSooner(member, after) ? member : after;
-            before = before is null || IsSooner(before, member) ? member : before;
+            after = after is null || Precedes(member, after) ? member : after;
+            before = before is null || Precedes(before, member) ? member : before;
         }
 
         return (before, after);
 
         // The order starts just above this node's id, and wraps around to the lowest id.
-        bool IsSooner(Member one, Member other)
+        bool Precedes(Member one, Member other)
         {
-            var (wrapped, otherWrapped) = (IsBelow(one, table.Local), IsBelow(other, table.Local));
-            return wrapped == otherWrapped ? IsBelow(one, other) : otherWrapped;
+            var (wrapped, otherWrapped) = (HasLowerId(one, table.Local), HasLowerId(other, table.Local));
+            return wrapped == otherWrapped ? HasLowerId(one, other) : otherWrapped;
         }
     }
 
-    private static bool IsBelow(Member one, Member other) => one.Id.CompareTo(other.Id) < 0;
+    private static bool HasLowerId(Member one, Member other) => one.Id.CompareTo(other.Id) < 0;
 }

@@ -30,10 +30,10 @@ internal enum RumourKind
 /// accuser in an accusation, and the node that first sent the broadcast in a broadcast or an offer.
 /// </summary>
 [StructLayout(LayoutKind.Auto)] // in declaration order, the fields would take 50 % more memory
-internal readonly record struct RumourKey(RumourKind Kind, int Slot, NodeId Accuser, ulong Sequence)
+internal readonly record struct RumourKey(RumourKind Kind, int Slot, NodeId Source, ulong Sequence)
 {
     /// <summary>Mixes all fields. Most keys differ by slot, but broadcasts all have the same slot and differ by sequence number.</summary>
-    public override int GetHashCode() => (int)SeededRandom.Mix(Accuser.LowBits ^ Sequence ^ ((ulong)Slot << KindBits) ^ (ulong)Kind);
+    public override int GetHashCode() => (int)SeededRandom.Mix(Source.LowBits ^ Sequence ^ ((ulong)Slot << KindBits) ^ (ulong)Kind);
 
     private const int KindBits = 3;
 }
@@ -53,10 +53,10 @@ internal struct Rumour
     /// <summary>The number of times that this node has sent the rumour.</summary>
     public int Transmissions { get; set; }
 
-    /// <summary>The index of the previous rumour in its <see cref="RumourRow"/>.</summary>
+    /// <summary>The index of the previous rumour in its <see cref="RumourList"/>.</summary>
     internal int Previous { get; set; }
 
-    /// <summary>The index of the next rumour in its <see cref="RumourRow"/>.</summary>
+    /// <summary>The index of the next rumour in its <see cref="RumourList"/>.</summary>
     internal int Next { get; set; }
 
     /// <summary>The index of the next rumour in the same hash bucket. In a free entry, the index of the next free entry.</summary>
@@ -64,32 +64,32 @@ internal struct Rumour
 }
 
 /// <summary>A doubly linked list of the rumours in a table that have the same transmission count.</summary>
-internal sealed class RumourRow(RumourTable table)
+internal sealed class RumourList(RumourTable table)
 {
     private int _last;
 
     public int First { get; private set; }
 
-    public void Append(int place)
+    public void Append(int index)
     {
-        ref var rumour = ref table[place];
+        ref var rumour = ref table[index];
         rumour.Previous = _last;
         rumour.Next = RumourTable.None;
         if (_last == RumourTable.None)
         {
-            First = place;
+            First = index;
         }
         else
         {
-            table[_last].Next = place;
+            table[_last].Next = index;
         }
 
-        _last = place;
+        _last = index;
     }
 
-    public void Remove(int place)
+    public void Remove(int index)
     {
-        ref var rumour = ref table[place];
+        ref var rumour = ref table[index];
         if (rumour.Previous == RumourTable.None)
         {
             First = rumour.Next;

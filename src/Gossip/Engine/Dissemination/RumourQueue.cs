@@ -10,7 +10,7 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
     private const int MaxMisses = 8;
 
     private readonly RumourTable _rumours = new();
-    private readonly List<RumourRow> _byTransmissions = [];
+    private readonly List<RumourList> _byTransmissions = [];
     private readonly List<int> _sent = [];
     private readonly List<int> _obsolete = [];
 
@@ -23,9 +23,9 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
 
     public bool TryGet(RumourKey key, out Rumour rumour)
     {
-        var place = _rumours.Find(key);
-        rumour = _rumours[place];
-        return place != RumourTable.None;
+        var index = _rumours.Find(key);
+        rumour = _rumours[index];
+        return index != RumourTable.None;
     }
 
     /// <summary>Whether a rumour of <paramref name="bytes"/> bytes fits without evicting another rumour.</summary>
@@ -37,12 +37,12 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
     /// </summary>
     public void Add(RumourKey key, FactsPosition since = default, byte[]? payload = null)
     {
-        var place = _rumours.Find(key);
-        if (place != RumourTable.None)
+        var index = _rumours.Find(key);
+        if (index != RumourTable.None)
         {
-            ref var known = ref _rumours[place];
+            ref var known = ref _rumours[index];
             known.Since = known.Since.Version < since.Version ? known.Since : since;
-            Move(place, 0);
+            Move(index, 0);
             return;
         }
 
@@ -54,18 +54,18 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
         }
 
         Bytes += payload.Length;
-        Level(0).Append(_rumours.Add(new Rumour { Key = key, Since = since, Payload = payload }));
+        GetOrAddLevel(0).Append(_rumours.Add(new Rumour { Key = key, Since = since, Payload = payload }));
     }
 
     public bool Remove(RumourKey key)
     {
-        var place = _rumours.Find(key);
-        if (place == RumourTable.None)
+        var index = _rumours.Find(key);
+        if (index == RumourTable.None)
         {
             return false;
         }
 
-        Remove(place);
+        Remove(index);
         return true;
     }
 
@@ -79,18 +79,18 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
         var misses = 0;
         for (var level = 0; level < _byTransmissions.Count && misses < MaxMisses; level++)
         {
-            for (var place = _byTransmissions[level].First; place != RumourTable.None && misses < MaxMisses; place = _rumours[place].Next)
+            for (var index = _byTransmissions[level].First; index != RumourTable.None && misses < MaxMisses; index = _rumours[index].Next)
             {
-                switch (tryWrite(ref state, in _rumours[place]))
+                switch (tryWrite(ref state, in _rumours[index]))
                 {
                     case RumourResult.Written:
-                        _sent.Add(place);
+                        _sent.Add(index);
                         break;
                     case RumourResult.DoesNotFit:
                         misses++;
                         break;
                     case RumourResult.Obsolete:
-                        _obsolete.Add(place);
+                        _obsolete.Add(index);
                         break;
                     default:
                         break;
@@ -98,49 +98,49 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
             }
         }
 
-        foreach (var place in _sent)
+        foreach (var index in _sent)
         {
-            var transmissions = _rumours[place].Transmissions + 1;
+            var transmissions = _rumours[index].Transmissions + 1;
             if (transmissions >= limit)
             {
-                Remove(place);
+                Remove(index);
             }
             else
             {
-                Move(place, transmissions);
+                Move(index, transmissions);
             }
         }
 
-        foreach (var place in _obsolete)
+        foreach (var index in _obsolete)
         {
-            Remove(place);
+            Remove(index);
         }
 
         _sent.Clear();
         _obsolete.Clear();
     }
 
-    private void Remove(int place)
+    private void Remove(int index)
     {
-        ref var rumour = ref _rumours[place];
+        ref var rumour = ref _rumours[index];
         Bytes -= rumour.Payload.Length;
-        _byTransmissions[rumour.Transmissions].Remove(place);
-        _rumours.Remove(place);
+        _byTransmissions[rumour.Transmissions].Remove(index);
+        _rumours.Remove(index);
     }
 
-    private void Move(int place, int level)
+    private void Move(int index, int level)
     {
-        ref var rumour = ref _rumours[place];
-        _byTransmissions[rumour.Transmissions].Remove(place);
+        ref var rumour = ref _rumours[index];
+        _byTransmissions[rumour.Transmissions].Remove(index);
         rumour.Transmissions = level;
-        Level(level).Append(place);
+        GetOrAddLevel(level).Append(index);
     }
 
-    private RumourRow Level(int level)
+    private RumourList GetOrAddLevel(int level)
     {
         while (_byTransmissions.Count <= level)
         {
-            _byTransmissions.Add(new RumourRow(_rumours));
+            _byTransmissions.Add(new RumourList(_rumours));
         }
 
         return _byTransmissions[level];

@@ -11,61 +11,61 @@ internal sealed class RumourTable
     public const int None = 0;
 
     /// <summary>The initial capacity. The table shrinks back to it when the last rumour is removed.</summary>
-    private const int MinPlaces = 64;
+    private const int InitialCapacity = 64;
 
-    private Rumour[] _rumours = new Rumour[MinPlaces];
-    private int[] _buckets = new int[MinPlaces]; // same length as _rumours, which is a power of two
+    private Rumour[] _rumours = new Rumour[InitialCapacity];
+    private int[] _buckets = new int[InitialCapacity]; // same length as _rumours, which is a power of two
     private int _free; // the head of the free list, which is linked through NextInBucket
     private int _used = 1;
 
     public int Count { get; private set; }
 
-    public ref Rumour this[int place] => ref _rumours[place];
+    public ref Rumour this[int index] => ref _rumours[index];
 
     /// <summary>Gets the index of the rumour with a key, or <see cref="None"/> if there is none.</summary>
     public int Find(RumourKey key)
     {
-        var place = _buckets[BucketOf(key)];
-        while (place != None && _rumours[place].Key != key)
+        var index = _buckets[BucketOf(key)];
+        while (index != None && _rumours[index].Key != key)
         {
-            place = _rumours[place].NextInBucket;
+            index = _rumours[index].NextInBucket;
         }
 
-        return place;
+        return index;
     }
 
     /// <summary>Adds a rumour, and returns its index. Its key must not be in the table yet.</summary>
     public int Add(Rumour rumour)
     {
-        var place = TakePlace();
-        _rumours[place] = rumour;
-        Link(place);
+        var index = AllocateEntry();
+        _rumours[index] = rumour;
+        Link(index);
         Count++;
-        return place;
+        return index;
     }
 
-    public void Remove(int place)
+    public void Remove(int index)
     {
-        Unlink(place);
-        _rumours[place] = new Rumour { NextInBucket = _free };
-        _free = place;
+        Unlink(index);
+        _rumours[index] = new Rumour { NextInBucket = _free };
+        _free = index;
         Count--;
-        if (Count == 0 && _rumours.Length > MinPlaces)
+        if (Count == 0 && _rumours.Length > InitialCapacity)
         {
-            _rumours = new Rumour[MinPlaces];
-            _buckets = new int[MinPlaces];
+            _rumours = new Rumour[InitialCapacity];
+            _buckets = new int[InitialCapacity];
             _free = None;
             _used = 1;
         }
     }
 
-    private int TakePlace()
+    private int AllocateEntry()
     {
         if (_free != None)
         {
-            var place = _free;
-            _free = _rumours[place].NextInBucket;
-            return place;
+            var index = _free;
+            _free = _rumours[index].NextInBucket;
+            return index;
         }
 
         if (_used == _rumours.Length)
@@ -81,32 +81,32 @@ internal sealed class RumourTable
     {
         Array.Resize(ref _rumours, _rumours.Length * 2);
         _buckets = new int[_rumours.Length];
-        for (var place = 1; place < _used; place++)
+        for (var index = 1; index < _used; index++)
         {
-            Link(place);
+            Link(index);
         }
     }
 
-    private void Link(int place)
+    private void Link(int index)
     {
-        ref var rumour = ref _rumours[place];
+        ref var rumour = ref _rumours[index];
         ref var head = ref _buckets[BucketOf(rumour.Key)];
         rumour.NextInBucket = head;
-        head = place;
+        head = index;
     }
 
-    private void Unlink(int place)
+    private void Unlink(int index)
     {
-        ref var rumour = ref _rumours[place];
+        ref var rumour = ref _rumours[index];
         ref var head = ref _buckets[BucketOf(rumour.Key)];
-        if (head == place)
+        if (head == index)
         {
             head = rumour.NextInBucket;
             return;
         }
 
         var before = head;
-        while (_rumours[before].NextInBucket != place)
+        while (_rumours[before].NextInBucket != index)
         {
             before = _rumours[before].NextInBucket;
         }

@@ -87,7 +87,7 @@ internal struct SyncEntry
     }
 
     /// <summary>Whether this entry has a newer state for the member than <paramref name="other"/>.</summary>
-    public readonly bool StateOutranks(in SyncEntry other)
+    public readonly bool HasNewerStateThan(in SyncEntry other)
     {
         var comparison = Subject.Generation.CompareTo(other.Subject.Generation);
         if (comparison == 0)
@@ -98,7 +98,7 @@ internal struct SyncEntry
         return comparison != 0 ? comparison > 0 : ViewDigest.Rank(State) > ViewDigest.Rank(other.State);
     }
 
-    public readonly bool FactsOutrank(in SyncEntry other) =>
+    public readonly bool HasNewerFactsThan(in SyncEntry other) =>
         Subject.Generation == other.Subject.Generation
             ? Facts.Version > other.Facts.Version
             : Subject.Generation > other.Subject.Generation && Facts.Version != 0;

@@ -71,7 +71,7 @@ internal sealed class SyncWriter(EngineContext context)
             }
 
             FactsWritten written;
-            while ((written = FactsMessage.Write(ref writer, member, ref since)) is not FactsWritten.Rest)
+            while ((written = FactsMessage.Write(ref writer, member, ref since)) is not FactsWritten.Complete)
             {
                 if (written == FactsWritten.Advert && writer.Position <= PacketHeader.Size + StatementReserve)
                 {
@@ -99,7 +99,7 @@ internal sealed class SyncWriter(EngineContext context)
         }
         else if (sender is not null)
         {
-            context.Packets.Stream(ref writer, sender);
+            context.Packets.SendFrame(ref writer, sender);
         }
     }
 }

@@ -22,7 +22,7 @@ internal readonly struct ViewBuckets : IDisposable
         _links.AsSpan(0, _count).Fill(End);
         for (var slot = table.SlotCount - 1; slot >= 0; slot--) // backwards, so that each bucket's list is in slot order
         {
-            if (table[slot] is { } member && ViewDigest.BucketOf(member.Id, _count) is var bucket && wanted[bucket] && ViewDigest.IsCovered(member, timing, now))
+            if (table[slot] is { } member && ViewDigest.BucketOf(member.Id, _count) is var bucket && wanted[bucket] && ViewDigest.IsIncluded(member, timing, now))
             {
                 _links[_count + slot] = _links[bucket];
                 _links[bucket] = slot;
@@ -34,7 +34,7 @@ internal readonly struct ViewBuckets : IDisposable
     public int First(int bucket) => _links[bucket];
 
     /// <summary>Gets the slot of the next member in the same bucket, or <see cref="End"/>.</summary>
-    public int After(int slot) => _links[_count + slot];
+    public int Next(int slot) => _links[_count + slot];
 
     public void Dispose() => ArrayPool<int>.Shared.Return(_links);
 }

@@ -26,7 +26,7 @@ internal static class ViewDigest
     /// such members back to each other, because each node forgets them at a slightly different time. A client omits itself, because no other node has the
     /// client in its view.
     /// </summary>
-    public static bool IsCovered(Member member, ProtocolTiming timing, long now) =>
+    public static bool IsIncluded(Member member, ProtocolTiming timing, long now) =>
         !member.IsClient && (!member.IsGone || now - member.StateSince < timing.TombstoneRetention.Ticks / 2);
 
     /// <summary>

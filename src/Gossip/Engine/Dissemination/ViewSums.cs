@@ -35,11 +35,11 @@ internal sealed class ViewSums
             var member = _gone[i];
             if (!member.IsGone || table[member.Slot] != member)
             {
-                member.Digest.IsListed = false;
+                member.Digest.IsInGoneList = false;
                 _gone[i] = _gone[^1];
                 _gone.RemoveAt(_gone.Count - 1);
             }
-            else if (ViewDigest.IsCovered(member, timing, now))
+            else if (ViewDigest.IsIncluded(member, timing, now))
             {
                 buckets[ViewDigest.BucketOf(member.Id, buckets.Length)] += ViewDigest.Hash(member);
             }
@@ -51,14 +51,14 @@ internal sealed class ViewSums
         foreach (var member in _changed)
         {
             ref var digest = ref member.Digest;
-            var isThere = table[member.Slot] == member;
-            var hash = isThere && !member.IsGone && !member.IsClient ? ViewDigest.Hash(member) : 0;
-            _sums[ViewDigest.BucketOf(member.Id, _sums.Length)] += hash - digest.Summed;
-            digest.Summed = hash;
+            var isInTable = table[member.Slot] == member;
+            var hash = isInTable && !member.IsGone && !member.IsClient ? ViewDigest.Hash(member) : 0;
+            _sums[ViewDigest.BucketOf(member.Id, _sums.Length)] += hash - digest.SummedHash;
+            digest.SummedHash = hash;
             digest.IsOutdated = false;
-            if (isThere && member.IsGone && !digest.IsListed)
+            if (isInTable && member.IsGone && !digest.IsInGoneList)
             {
-                digest.IsListed = true;
+                digest.IsInGoneList = true;
                 _gone.Add(member);
             }
         }
@@ -71,11 +71,11 @@ internal sealed class ViewSums
 internal struct MemberDigest
 {
     /// <summary>The hash that the member currently contributes to the sum of its bucket.</summary>
-    public ulong Summed;
+    public ulong SummedHash;
 
     /// <summary>Whether the member changed since <c>SummedHash</c> was computed.</summary>
     public bool IsOutdated;
 
     /// <summary>Whether the member is in the list of dead and left members.</summary>
-    public bool IsListed;
+    public bool IsInGoneList;
 }

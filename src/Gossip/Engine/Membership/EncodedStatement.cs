@@ -22,7 +22,7 @@ internal struct EncodedStatement
 
     public void Clear() => _size = 0;
 
-    public void Keep(in MemberStatement statement)
+    public void Set(in MemberStatement statement)
     {
         Span<byte> bytes = _bytes;
         var writer = new WireWriter(bytes);
@@ -30,10 +30,10 @@ internal struct EncodedStatement
         _size = writer.Overflowed ? (byte)0 : (byte)writer.Position;
     }
 
-    public readonly bool IsOf(in MemberStatement statement)
+    public readonly bool Matches(in MemberStatement statement)
     {
         EncodedStatement other = default;
-        other.Keep(statement);
+        other.Set(statement);
         return Equals(((ReadOnlySpan<byte>)other._bytes)[..other._size]);
     }
 

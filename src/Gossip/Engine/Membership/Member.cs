@@ -55,10 +55,10 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     public long NextContact { get; set; }
 
     /// <summary>Whether this node knows that <see cref="Facts"/> has a newer version, and is waiting for the rumour before it requests the changes.</summary>
-    public bool FactsAwaited { get; set; }
+    public bool IsAwaitingFacts { get; set; }
 
     /// <summary>The time at which the outstanding request for the member's facts times out, in engine ticks.</summary>
-    public long FactsWantedUntil { get; set; }
+    public long FactsRequestDeadline { get; set; }
 
     /// <summary>The snapshot for views, cached until the member changes.</summary>
     public ClusterMember? Snapshot { get; set; }
@@ -83,7 +83,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     public bool StreamOnly => (Traits & MemberTraits.StreamOnly) != MemberTraits.None;
 
     /// <summary>Begins a new generation of the node, and drops what was known about the previous one.</summary>
-    public void Reincarnate(NodeInstance instance)
+    public void BeginGeneration(NodeInstance instance)
     {
         Instance = instance;
         Incarnation = 0;
@@ -91,12 +91,12 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         Suspicion = null;
         Evidence = null;
         Accuser = default;
-        FactsWantedUntil = 0;
-        Changed();
+        FactsRequestDeadline = 0;
+        MarkChanged();
     }
 
     /// <summary>Drops the cached snapshot, statement and hash.</summary>
-    public void Changed()
+    public void MarkChanged()
     {
         Snapshot = null;
         _encoded.Clear();
@@ -122,10 +122,10 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     {
         if (_encoded.IsEmpty && !IsGone)
         {
-            _encoded.Keep(ToStatement(now, history: false));
+            _encoded.Set(ToStatement(now, history: false));
         }
 
-        Debug.Assert(_encoded.IsEmpty || _encoded.IsOf(ToStatement(now, history: false)), "A property of the member changed without a call to Changed().");
+        Debug.Assert(_encoded.IsEmpty || _encoded.Matches(ToStatement(now, history: false)), "A property of the member changed without a call to Changed().");
     }
 
     /// <summary>Creates a statement about the member's current state.</summary>
@@ -149,6 +149,6 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     private void Set<T>(ref T field, T value)
     {
         field = value;
-        Changed();
+        MarkChanged();
     }
 }

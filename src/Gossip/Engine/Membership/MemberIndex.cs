@@ -10,9 +10,9 @@ namespace Gossip.Engine;
 /// <param name="seed">Makes the hashes differ between nodes, so that an attacker cannot choose identities that collide.</param>
 internal sealed class MemberIndex(ulong seed)
 {
-    private const int InitialPlaces = 16;
+    private const int InitialCapacity = 16;
 
-    private Place[] _places = new Place[InitialPlaces];
+    private Entry[] _entries = new Entry[InitialCapacity];
 
     public int Count { get; private set; }
 
@@ -22,18 +22,18 @@ internal sealed class MemberIndex(ulong seed)
     /// <summary>Gets the next slot whose entry has the given hash, or -1 if there are no more. Set <paramref name="probe"/> to 0 for the first call.</summary>
     public int Next(uint hash, ref uint probe)
     {
-        var mask = (uint)_places.Length - 1;
+        var mask = (uint)_entries.Length - 1;
         while (true)
         {
-            var place = _places[(hash + probe++) & mask];
-            if (place.SlotPlusOne == 0)
+            var entry = _entries[(hash + probe++) & mask];
+            if (entry.SlotPlusOne == 0)
             {
                 return -1;
             }
 
-            if (place.Hash == hash)
+            if (entry.Hash == hash)
             {
-                return place.SlotPlusOne - 1;
+                return entry.SlotPlusOne - 1;
             }
         }
     }
@@ -41,62 +41,62 @@ internal sealed class MemberIndex(ulong seed)
     public void Add(uint hash, int slot)
     {
         // Keep the load factor at or below 3/4, so that searches stay short.
-        if (++Count > _places.Length / 4 * 3)
+        if (++Count > _entries.Length / 4 * 3)
         {
             Grow();
         }
 
-        Put(new Place(hash, slot + 1));
+        Put(new Entry(hash, slot + 1));
     }
 
     public void Remove(uint hash, int slot)
     {
-        var mask = (uint)_places.Length - 1;
+        var mask = (uint)_entries.Length - 1;
         var hole = hash & mask;
-        while (_places[hole].SlotPlusOne != slot + 1)
+        while (_entries[hole].SlotPlusOne != slot + 1)
         {
             hole = (hole + 1) & mask;
         }
 
         // Move back the entries that collisions pushed past the hole. Otherwise a search for them would stop at the hole.
-        for (var i = (hole + 1) & mask; _places[i].SlotPlusOne != 0; i = (i + 1) & mask)
+        for (var i = (hole + 1) & mask; _entries[i].SlotPlusOne != 0; i = (i + 1) & mask)
         {
-            if (((i - _places[i].Hash) & mask) >= ((i - hole) & mask))
+            if (((i - _entries[i].Hash) & mask) >= ((i - hole) & mask))
             {
-                _places[hole] = _places[i];
+                _entries[hole] = _entries[i];
                 hole = i;
             }
         }
 
-        _places[hole] = default;
+        _entries[hole] = default;
         Count--;
     }
 
     private void Grow()
     {
-        var old = _places;
-        _places = new Place[old.Length * 2];
-        foreach (var place in old)
+        var old = _entries;
+        _entries = new Entry[old.Length * 2];
+        foreach (var entry in old)
         {
-            if (place.SlotPlusOne != 0)
+            if (entry.SlotPlusOne != 0)
             {
-                Put(place);
+                Put(entry);
             }
         }
     }
 
-    private void Put(Place place)
+    private void Put(Entry entry)
     {
-        var mask = (uint)_places.Length - 1;
-        var i = place.Hash & mask;
-        while (_places[i].SlotPlusOne != 0)
+        var mask = (uint)_entries.Length - 1;
+        var i = entry.Hash & mask;
+        while (_entries[i].SlotPlusOne != 0)
         {
             i = (i + 1) & mask;
         }
 
-        _places[i] = place;
+        _entries[i] = entry;
     }
 
     /// <summary>One entry of the index. A zero in <c>SlotPlusOne</c> marks a free entry.</summary>
-    private readonly record struct Place(uint Hash, int SlotPlusOne);
+    private readonly record struct Entry(uint Hash, int SlotPlusOne);
 }

@@ -83,7 +83,7 @@ internal struct MemberStatement
     private ProtocolVersions _versions;
 
     /// <summary>Whether the subject is a client. Only the client itself sends such a statement, when it asks to join.</summary>
-    public readonly bool IsOfClient => (Traits & MemberTraits.Client) != MemberTraits.None;
+    public readonly bool IsClient => (Traits & MemberTraits.Client) != MemberTraits.None;
 
     public readonly void Write(ref WireWriter writer)
     {
@@ -98,7 +98,7 @@ internal struct MemberStatement
         writer.Number(GenerationField, Subject.Generation);
         writer.Number(IncarnationField, Incarnation);
         writer.Number(StateField, (int)State);
-        if (!IsOfClient)
+        if (!IsClient)
         {
             writer.Endpoint(EndpointField, Endpoint); // a client has none
         }
@@ -197,7 +197,7 @@ internal struct MemberStatement
         statement.Features = (NodeFeatures)features;
         return !reader.Malformed
             && !id.IsNone
-            && (!statement.Endpoint.IsNone || statement.IsOfClient)
+            && (!statement.Endpoint.IsNone || statement.IsClient)
             && statement.State is >= MemberState.Alive and <= MemberState.Left
             && statement.Incarnation <= MaxIncarnation
             && generation <= MaxGeneration

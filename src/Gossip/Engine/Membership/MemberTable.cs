@@ -16,7 +16,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
     private readonly List<Member?> _slots = [];
     private readonly MemberIndex _index = new(hashSeed);
     private readonly Stack<int> _free = new();
-    private int _evictionHand;
+    private int _evictionCursor;
     private ProtocolVersions? _common;
 
     /// <summary>The number of known members, including dead and left ones.</summary>
@@ -81,7 +81,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
     /// Whether a received statement (a report of a member's state) is byte-for-byte identical to this node's own statement about that member. If so, it
     /// contains nothing new. This is the common case, because each statement reaches a node many times.
     /// </summary>
-    public bool IsOwnStatement(ReadOnlySpan<byte> body)
+    public bool MatchesCachedStatement(ReadOnlySpan<byte> body)
     {
         if (!MemberStatement.TryReadSubject(body, out var id))
         {
@@ -107,7 +107,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
     /// The number of members that <see cref="TryAdd"/> can still add. The slots of dead and left members count as free, because those members can be
     /// evicted.
     /// </summary>
-    public int Room => capacity - PresentCount - (Local.IsPresent ? 0 : 1);
+    public int FreeSlots => capacity - PresentCount - (Local.IsPresent ? 0 : 1);
 
     /// <summary>Adds a member. If the table is full, evicts a dead or left member, or returns null if there is none to evict.</summary>
     public Member? TryAdd(NodeInstance instance, in NodeEndpoint endpoint, out Member? evicted)
@@ -153,15 +153,15 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
     /// <summary>Changes the state of a member, and updates <see cref="PresentCount"/>.</summary>
     public void SetState(Member member, MemberState state, long now)
     {
-        var before = member.IsPresent;
+        var wasPresent = member.IsPresent;
         member.State = state;
         member.StateSince = now;
-        if (member.IsPresent && !before)
+        if (member.IsPresent && !wasPresent)
         {
             PresentCount++;
             _common = _common?.Intersect(member.Versions); // updated in place, because a full scan per new member would dominate a mass join
         }
-        else if (before && !member.IsPresent)
+        else if (wasPresent && !member.IsPresent)
         {
             PresentCount--;
             _common = null;
@@ -178,8 +178,8 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
         var candidates = 0;
         for (var visited = 0; visited < _slots.Count && candidates < EvictionCandidates && PresentCount < _index.Count; visited++)
         {
-            _evictionHand = (_evictionHand + 1) % _slots.Count;
-            if (_slots[_evictionHand] is { IsGone: true, Slot: not LocalSlot } member)
+            _evictionCursor = (_evictionCursor + 1) % _slots.Count;
+            if (_slots[_evictionCursor] is { IsGone: true, Slot: not LocalSlot } member)
             {
                 candidates++;
                 if (oldest is null || member.StateSince < oldest.StateSince)

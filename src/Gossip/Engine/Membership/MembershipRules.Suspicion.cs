@@ -19,7 +19,7 @@ internal sealed partial class MembershipRules
             Suspect(member, member.Incarnation, context.Self.Id);
             if (refused)
             {
-                member.Suspicion?.EndBy(Now + context.Timing.RefusedSuspicion(Table.PresentCount).Ticks);
+                member.Suspicion?.ShortenTo(Now + context.Timing.SuspicionAfterRefusal(Table.PresentCount).Ticks);
                 _suspects.ResetDeadline();
             }
         }
@@ -79,7 +79,7 @@ internal sealed partial class MembershipRules
             context.Timing.ConfirmationsNeeded(present));
         _suspects.Add(member);
         AddEvidence(member, accuser, EvidenceKind.Accused);
-        Change(member, MemberState.Suspect, Now, accuser == context.Self.Id ? "it did not answer probes" : "another member suspects it");
+        ChangeState(member, MemberState.Suspect, Now, accuser == context.Self.Id ? "it did not answer probes" : "another member suspects it");
         context.Rumours.SpreadAccusation(member, accuser);
     }
 
@@ -89,7 +89,7 @@ internal sealed partial class MembershipRules
         member.Incarnation = incarnation;
         member.Accuser = declaredBy;
         member.NextContact = Now + context.Timing.ReconnectMin.Ticks;
-        Change(member, MemberState.Dead, since, reason);
+        ChangeState(member, MemberState.Dead, since, reason);
         context.Rumours.SpreadMember(member);
     }
 

@@ -26,10 +26,10 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
             && member.Slot != MemberTable.LocalSlot;
     }
 
-    /// <summary>Applies a statement that <paramref name="speaker"/> sent.</summary>
-    public void Apply(in MemberStatement statement, NodeId speaker)
+    /// <summary>Applies a statement that <paramref name="sender"/> sent.</summary>
+    public void Apply(in MemberStatement statement, NodeId sender)
     {
-        if (statement.IsOfClient)
+        if (statement.IsClient)
         {
             return; // clients are not part of the view
         }
@@ -48,7 +48,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         }
         else if (statement.Subject.Generation == member.Instance.Generation)
         {
-            ApplyToGeneration(member, statement, speaker);
+            ApplyToGeneration(member, statement, sender);
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
     public void Forget(Member member)
     {
         member.Traits |= MemberTraits.Forgotten;
-        Change(member, MemberState.Left, member.StateSince, "an operator asked to forget it");
+        ChangeState(member, MemberState.Left, member.StateSince, "an operator asked to forget it");
         context.Rumours.SpreadMember(member);
     }
 
@@ -150,10 +150,10 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         StopSuspecting(member);
         if (member.IsPresent)
         {
-            Change(member, MemberState.Dead, Now, "a newer process of the same node replaced it");
+            ChangeState(member, MemberState.Dead, Now, "a newer process of the same node replaced it");
         }
 
-        member.Reincarnate(statement.Subject);
+        member.BeginGeneration(statement.Subject);
         ApplyFirst(member, statement, "it restarted");
     }
 
@@ -168,7 +168,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         member.Accuser = statement.Accuser;
         var state = statement.State == MemberState.Suspect ? MemberState.Alive : statement.State;
         var since = Now - (long)(Math.Min(statement.AgeSeconds, (ulong)context.Timing.TombstoneRetention.TotalSeconds) * TimeSpan.TicksPerSecond);
-        Change(member, state, member.IsGone || state is MemberState.Dead or MemberState.Left ? since : Now, reason);
+        ChangeState(member, state, member.IsGone || state is MemberState.Dead or MemberState.Left ? since : Now, reason);
         if (member.IsPresent)
         {
             schedule.Add(member);
@@ -181,7 +181,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         }
     }
 
-    private void ApplyToGeneration(Member member, in MemberStatement statement, NodeId speaker)
+    private void ApplyToGeneration(Member member, in MemberStatement statement, NodeId sender)
     {
         switch (statement.State)
         {
@@ -199,21 +199,21 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
                     Revive(member, statement);
                 }
 
-                Suspect(member, statement.Incarnation, statement.Accuser.IsNone ? speaker : statement.Accuser);
+                Suspect(member, statement.Incarnation, statement.Accuser.IsNone ? sender : statement.Accuser);
                 break;
             case MemberState.Leaving:
                 if (Outranks(statement, member))
                 {
                     StopSuspecting(member);
                     member.Incarnation = statement.Incarnation;
-                    Change(member, MemberState.Leaving, Now, "it announced that it is leaving");
+                    ChangeState(member, MemberState.Leaving, Now, "it announced that it is leaving");
                     schedule.Add(member);
                     context.Rumours.SpreadMember(member);
                 }
 
                 break;
             case MemberState.Dead:
-                ApplyDeath(member, statement, speaker);
+                ApplyDeath(member, statement, sender);
                 break;
             case MemberState.Left:
                 if (Outranks(statement, member)
@@ -223,7 +223,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
                     StopSuspecting(member);
                     member.Incarnation = Math.Max(member.Incarnation, statement.Incarnation);
                     member.Traits = statement.Traits;
-                    Change(member, MemberState.Left, member.IsGone ? member.StateSince : Now, "it left");
+                    ChangeState(member, MemberState.Left, member.IsGone ? member.StateSince : Now, "it left");
                     context.Rumours.SpreadMember(member);
                 }
 
@@ -236,7 +236,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
     private static bool Outranks(in MemberStatement statement, Member member) =>
         statement.Incarnation > member.Incarnation || (statement.Incarnation == member.Incarnation && statement.State > member.State);
 
-    private void ApplyDeath(Member member, in MemberStatement statement, NodeId speaker)
+    private void ApplyDeath(Member member, in MemberStatement statement, NodeId sender)
     {
         if (!Outranks(statement, member))
         {
@@ -247,11 +247,11 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         {
             // During a partition, the other side may have declared a live member dead. So if a view exchange reports the death of a present member, merely
             // suspect that member, which gives it time to refute. Clients are the exception: they adopt the reported death, and later adopt any refutation too.
-            Suspect(member, statement.Incarnation, speaker);
+            Suspect(member, statement.Incarnation, sender);
             return;
         }
 
-        var declaredBy = statement.Accuser.IsNone ? speaker : statement.Accuser;
+        var declaredBy = statement.Accuser.IsNone ? sender : statement.Accuser;
         AddEvidence(member, declaredBy, EvidenceKind.DeathAnnounced);
         SetDead(member, statement.Incarnation, declaredBy, Now, "another member declared it dead");
     }
@@ -269,7 +269,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         member.Endpoint = statement.Endpoint;
         member.Traits = statement.Traits;
         member.Accuser = default;
-        Change(member, MemberState.Alive, Now, "it reported that it is alive");
+        ChangeState(member, MemberState.Alive, Now, "it reported that it is alive");
         Forward(member, statement);
         if (wasGone)
         {
@@ -286,7 +286,7 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         }
     }
 
-    private void Change(Member member, MemberState state, long since, string reason)
+    private void ChangeState(Member member, MemberState state, long since, string reason)
     {
         var before = member.State;
         Table.SetState(member, state, since);

@@ -145,7 +145,7 @@ internal sealed record ProtocolTiming
     /// connection rules out both explanations: a paused process still accepts connections, and a prober that receives a refusal has a working network. The
     /// suspicion only has to last until a refutation can arrive on another path. That takes one round trip, not the time to reach all members.
     /// </remarks>
-    public TimeSpan RefusedSuspicion(int members) => SuspicionMin(members) / RefusedDivisor;
+    public TimeSpan SuspicionAfterRefusal(int members) => SuspicionMin(members) / RefusedDivisor;
 
     /// <summary>
     /// The expected time until a rumour reaches all members. Push gossip needs ln n / ln(fanout + 1) rounds to reach most members, and as many again for
@@ -161,11 +161,11 @@ internal sealed record ProtocolTiming
     public TimeSpan DetectionBound(int members)
     {
         var first = PeriodsUntilAccused(1, members);
-        var suspected = (ProbeInterval * first) + SuspicionWith(0, members);
+        var suspected = (ProbeInterval * first) + SuspicionDuration(0, members);
         for (var confirmations = 1; confirmations <= ConfirmationsNeeded(members); confirmations++)
         {
             var confirmed = ProbeInterval * PeriodsUntilAccused(confirmations + 1, members);
-            var shortened = (ProbeInterval * first) + SuspicionWith(confirmations, members);
+            var shortened = (ProbeInterval * first) + SuspicionDuration(confirmations, members);
             var ended = confirmed > shortened ? confirmed : shortened;
             suspected = ended < suspected ? ended : suspected;
         }
@@ -174,7 +174,7 @@ internal sealed record ProtocolTiming
     }
 
     /// <summary>The duration of a suspicion that has the given number of confirmations.</summary>
-    private TimeSpan SuspicionWith(int confirmations, int members) => TimeSpan.FromTicks(
+    private TimeSpan SuspicionDuration(int confirmations, int members) => TimeSpan.FromTicks(
         Suspicion.Length(SuspicionMin(members).Ticks, SuspicionMax(members).Ticks, confirmations, ConfirmationsNeeded(members)));
 
     /// <summary>The number of probe intervals within which <paramref name="accusers"/> members probe a given member, except in one case in 10^5.</summary>
@@ -187,14 +187,14 @@ internal sealed record ProtocolTiming
         var longest = (2 * members) - 1;
         for (var periods = 1; periods < longest; periods++)
         {
-            double term = Math.Exp(-periods), fewer = 0;
+            double term = Math.Exp(-periods), probabilityOfFewer = 0;
             for (var i = 0; i < accusers; i++)
             {
-                fewer += term;
+                probabilityOfFewer += term;
                 term *= (double)periods / (i + 1);
             }
 
-            if (fewer < Rare)
+            if (probabilityOfFewer < TailProbability)
             {
                 return periods;
             }
@@ -203,6 +203,6 @@ internal sealed record ProtocolTiming
         return longest;
     }
 
-    private const double Rare = 1e-5;
+    private const double TailProbability = 1e-5;
     private const int RefusedDivisor = 2;
 }

@@ -74,5 +74,5 @@ internal sealed class Fact
     }
 
     /// <summary>Whether this fact is about the given tag or key.</summary>
-    public bool Concerns(FactKind kind, string key) => Kind == kind && Key == key;
+    public bool HasKey(FactKind kind, string key) => Kind == kind && Key == key;
 }

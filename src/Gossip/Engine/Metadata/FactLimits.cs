@@ -16,13 +16,13 @@ internal sealed record FactLimits
     /// The number of additional facts allowed for the library's own entries, such as heartbeats and the node's voting status. Tombstones (records of
     /// deletions) may use any capacity that is left.
     /// </summary>
-    private const int OwnFacts = 512;
-    private const int OwnBytes = 32 * 1024;
+    private const int SystemFactAllowance = 512;
+    private const int SystemByteAllowance = 32 * 1024;
 
-    private const string RaiseBytes = "Store less, or raise GossipOptions.MaxMetadataBytes on every node.";
-    private const string UseFewer = "Use fewer tags and keys.";
-    private const string UseFewerHeartbeats = "Use fewer tags and keys, or send heartbeats for fewer table rows. Heartbeats count towards this limit.";
-    private const string UseShorter = "Use a shorter tag or key.";
+    private const string TooManyBytesRemedy = "Store less, or raise GossipOptions.MaxMetadataBytes on every node.";
+    private const string TooManyKeysRemedy = "Use fewer tags and keys.";
+    private const string TotalLimitRemedy = "Use fewer tags and keys, or send heartbeats for fewer table rows. Heartbeats count towards this limit.";
+    private const string KeyTooLongRemedy = "Use a shorter tag or key.";
 
     public static FactLimits Default { get; } = new();
 
@@ -36,11 +36,11 @@ internal sealed record FactLimits
     public int MaxBytes { get; init; } = 64 * 1024;
 
     /// <summary>Whether a received delta (a batch of changed facts) is within the limits. This is checked before any memory is allocated for it.</summary>
-    public bool Admit(scoped in FactsDelta delta) =>
-        delta.LongestKey <= MaxKeyBytes && AdmitReplica(delta.Count, delta.SizeInBytes);
+    public bool AllowsDelta(scoped in FactsDelta delta) =>
+        delta.LongestKey <= MaxKeyBytes && AllowsReplica(delta.Count, delta.SizeInBytes);
 
     /// <summary>Whether a replica may grow to this size.</summary>
-    public bool AdmitReplica(int count, int sizeInBytes) =>
+    public bool AllowsReplica(int count, int sizeInBytes) =>
         count <= (long)MaxFacts * ReplicaHeadroom && sizeInBytes <= (long)MaxBytes * ReplicaHeadroom;
 
     /// <exception cref="MetadataLimitException">The key is longer than allowed.</exception>
@@ -49,18 +49,18 @@ internal sealed record FactLimits
         if (keyBytes > MaxKeyBytes)
         {
             throw new MetadataLimitException(
-                $"The length in bytes of the tag or key '{key.AsSpan(0, Math.Min(key.Length, MaxKeyBytes))}'", keyBytes, MaxKeyBytes, UseShorter);
+                $"The length in bytes of the tag or key '{key.AsSpan(0, Math.Min(key.Length, MaxKeyBytes))}'", keyBytes, MaxKeyBytes, KeyTooLongRemedy);
         }
     }
 
     /// <summary>Whether an owner may have this many facts and bytes, including tombstones.</summary>
-    public bool AdmitOwner(int count, int sizeInBytes) => count <= MaxAllFacts && sizeInBytes <= MaxAllBytes;
+    public bool AllowsOwner(int count, int sizeInBytes) => count <= MaxAllFacts && sizeInBytes <= MaxAllBytes;
 
     /// <summary>Checks the facts that an owner would have after a change. Tombstones do not count, because the owner can discard them.</summary>
     /// <exception cref="MetadataLimitException">The owner would have more facts or bytes than allowed.</exception>
     public void Check(ReadOnlySpan<Fact> facts)
     {
-        int count = 0, size = 0, users = 0, usersSize = 0;
+        int count = 0, size = 0, userCount = 0, userSize = 0;
         foreach (var fact in facts)
         {
             if (fact.IsTombstone)
@@ -72,27 +72,27 @@ internal sealed record FactLimits
             size += fact.Size;
             if (fact.Kind != FactKind.System)
             {
-                users++;
-                usersSize += fact.Size;
+                userCount++;
+                userSize += fact.Size;
             }
         }
 
-        Check("The number of tags and metadata keys", users, MaxFacts, UseFewer);
-        Check("The size in bytes of all tags and metadata", usersSize, MaxBytes, RaiseBytes);
-        Check("The number of tags, metadata keys and the library's own entries", count, MaxAllFacts, UseFewerHeartbeats);
-        Check("The size in bytes of all tags, metadata and the library's own entries", size, MaxAllBytes, UseFewerHeartbeats);
+        Check("The number of tags and metadata keys", userCount, MaxFacts, TooManyKeysRemedy);
+        Check("The size in bytes of all tags and metadata", userSize, MaxBytes, TooManyBytesRemedy);
+        Check("The number of tags, metadata keys and the library's own entries", count, MaxAllFacts, TotalLimitRemedy);
+        Check("The size in bytes of all tags, metadata and the library's own entries", size, MaxAllBytes, TotalLimitRemedy);
     }
 
     /// <summary>The maximum number of facts that an owner can have, including tombstones. A replica accepts at least as many.</summary>
-    private int MaxAllFacts => MaxFacts + Math.Min(MaxFacts, OwnFacts);
+    private int MaxAllFacts => MaxFacts + Math.Min(MaxFacts, SystemFactAllowance);
 
-    private int MaxAllBytes => MaxBytes + Math.Min(MaxBytes, OwnBytes);
+    private int MaxAllBytes => MaxBytes + Math.Min(MaxBytes, SystemByteAllowance);
 
-    private static void Check(string what, int actual, int maximum, string remedy)
+    private static void Check(string quantity, int actual, int maximum, string remedy)
     {
         if (actual > maximum)
         {
-            throw new MetadataLimitException(what, actual, maximum, remedy);
+            throw new MetadataLimitException(quantity, actual, maximum, remedy);
         }
     }
 }

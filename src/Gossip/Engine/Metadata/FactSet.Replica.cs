@@ -7,7 +7,7 @@ namespace Gossip.Engine;
 internal sealed partial class FactSet
 {
     /// <summary>The number of facts up to which comparing all pairs is faster than a dictionary.</summary>
-    private const int FewFacts = 16;
+    private const int MaxFactsForLinearScan = 16;
 
     /// <summary>Replica: whether a delta's header alone shows that the delta contains nothing new.</summary>
     public bool IsKnown(scoped in FactsDelta delta) => delta.Upto <= Version && delta.Floor <= Math.Max(Version, Floor);
@@ -25,7 +25,7 @@ internal sealed partial class FactSet
             return FactsOutcome.Ignored;
         }
 
-        if (!limits.Admit(delta))
+        if (!limits.AllowsDelta(delta))
         {
             return FactsOutcome.Refused;
         }
@@ -38,7 +38,7 @@ internal sealed partial class FactSet
         {
             // There is a gap before this delta. Merge its facts, but keep the position. Skip facts below the floor: they may have been deleted, and only a
             // delta that closes the gap can show that.
-            return delta.Count == 0 || Merge(delta.ToFacts(pool), Math.Max(_complete, Floor), Unconfirmed.None, Position)
+            return delta.Count == 0 || Merge(delta.ToFacts(pool), Math.Max(_highestVersion, Floor), Unconfirmed.None, Position)
                 ? FactsOutcome.Gap
                 : FactsOutcome.Refused;
         }
@@ -47,14 +47,14 @@ internal sealed partial class FactSet
         // fact early would make the key vanish for a moment.
         var unconfirmed = restarts || Version < Floor ? new Unconfirmed(restarts ? 0 : Version, delta.Upto) : Unconfirmed.None;
         var position = new FactsPosition(delta.Upto, Math.Max(Floor, delta.Floor));
-        return Merge(delta.ToFacts(pool), _complete, unconfirmed, position) ? FactsOutcome.Applied : FactsOutcome.Refused;
+        return Merge(delta.ToFacts(pool), _highestVersion, unconfirmed, position) ? FactsOutcome.Applied : FactsOutcome.Refused;
     }
 
-    private bool Merge(Fact[] update, ulong newsAfter, Unconfirmed unconfirmed, FactsPosition position)
+    private bool Merge(Fact[] update, ulong staleUpTo, Unconfirmed unconfirmed, FactsPosition position)
     {
-        if (IsWhole(update, newsAfter, Math.Min(position.Floor, position.Version)))
+        if (CanStoreWithoutMerge(update, staleUpTo, Math.Min(position.Floor, position.Version)))
         {
-            if (!limits.AdmitReplica(update.Length, SizeOf(update)))
+            if (!limits.AllowsReplica(update.Length, SizeOf(update)))
             {
                 return false;
             }
@@ -68,7 +68,7 @@ internal sealed partial class FactSet
         {
             var stamp = newest.TryGetValue((fact.Kind, fact.Key), out var other) ? other.Stamp : 0;
             var confirms = fact.Stamp == stamp;
-            if (confirms || (fact.Stamp > newsAfter && fact.Stamp > stamp))
+            if (confirms || (fact.Stamp > staleUpTo && fact.Stamp > stamp))
             {
                 newest[(fact.Kind, fact.Key)] = fact;
             }
@@ -85,9 +85,9 @@ internal sealed partial class FactSet
         }
 
         // Keep the tombstones above the version, even those below the floor. Without them, an older fact that arrives late could bring a deleted key back.
-        var forgotten = Math.Min(position.Floor, position.Version);
-        Fact[] merged = [.. newest.Values.Where(fact => !fact.IsTombstone || fact.Stamp > forgotten).OrderBy(fact => fact.Stamp)];
-        if (!limits.AdmitReplica(merged.Length, SizeOf(merged)))
+        var collectedUpTo = Math.Min(position.Floor, position.Version);
+        Fact[] merged = [.. newest.Values.Where(fact => !fact.IsTombstone || fact.Stamp > collectedUpTo).OrderBy(fact => fact.Stamp)];
+        if (!limits.AllowsReplica(merged.Length, SizeOf(merged)))
         {
             return false;
         }
@@ -100,23 +100,23 @@ internal sealed partial class FactSet
     /// Whether the update can be stored as it is, without a merge. The set must be empty, and the update must have only a few facts, all new and with distinct
     /// keys. This is typical for a newly discovered member, and is the most frequent case in a large cluster.
     /// </summary>
-    private bool IsWhole(Fact[] update, ulong newsAfter, ulong forgotten)
+    private bool CanStoreWithoutMerge(Fact[] update, ulong staleUpTo, ulong collectedUpTo)
     {
-        if (_facts.Length > 0 || update.Length > FewFacts)
+        if (_facts.Length > 0 || update.Length > MaxFactsForLinearScan)
         {
             return false;
         }
 
         for (var i = 0; i < update.Length; i++)
         {
-            if (update[i].Stamp <= newsAfter || (update[i].IsTombstone && update[i].Stamp <= forgotten))
+            if (update[i].Stamp <= staleUpTo || (update[i].IsTombstone && update[i].Stamp <= collectedUpTo))
             {
                 return false;
             }
 
             for (var j = 0; j < i; j++)
             {
-                if (update[j].Concerns(update[i].Kind, update[i].Key))
+                if (update[j].HasKey(update[i].Kind, update[i].Key))
                 {
                     return false;
                 }

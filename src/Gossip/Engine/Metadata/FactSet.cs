@@ -20,11 +20,11 @@ internal sealed partial class FactSet(FactLimits limits)
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private Fact[] _facts = []; // ordered by stamp; replaced as a whole, so a refused change has no effect
-    private ulong _complete; // the highest Version so far; a received fact at or below this stamp is either already in the set or outdated
+    private ulong _highestVersion; // the highest Version so far; a received fact at or below this stamp is either already in the set or outdated
     private ImmutableSortedSet<string> _tags = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private MetadataMap _metadata = MetadataMap.Empty;
     private MetadataMap _system = MetadataMap.Empty;
-    private bool _mapped = true; // whether the three fields above match _facts
+    private bool _areMapsCurrent = true; // whether the three fields above match _facts
 
     /// <summary>The stamp up to which all facts are present. For the owner: the stamp of the last change.</summary>
     public ulong Version { get; private set; }
@@ -43,13 +43,13 @@ internal sealed partial class FactSet(FactLimits limits)
     public int SizeInBytes { get; private set; }
 
     /// <summary>The tags in ordinal order. Returns the same object until a tag changes.</summary>
-    public ImmutableSortedSet<string> Tags => Mapped()._tags;
+    public ImmutableSortedSet<string> Tags => EnsureMaps()._tags;
 
     /// <summary>The metadata. Returns the same object until it changes.</summary>
-    public MetadataMap Metadata => Mapped()._metadata;
+    public MetadataMap Metadata => EnsureMaps()._metadata;
 
     /// <summary>The library's own values. Returns the same object until they change.</summary>
-    public MetadataMap System => Mapped()._system;
+    public MetadataMap System => EnsureMaps()._system;
 
     public bool TryGet(FactKind kind, string key, out MetadataValue value)
     {
@@ -102,13 +102,13 @@ internal sealed partial class FactSet(FactLimits limits)
     }
 
     /// <summary>Owner: saves the current state, so that several changes can be undone together.</summary>
-    public Savepoint Mark() => new(_facts, Version, Floor);
+    public Savepoint CreateSavepoint() => new(_facts, Version, Floor);
 
     /// <summary>Owner: undoes all changes since the savepoint.</summary>
-    public void Restore(Savepoint mark) => Commit(mark.Facts, mark.Version, mark.Floor);
+    public void Restore(Savepoint savepoint) => Commit(savepoint.Facts, savepoint.Version, savepoint.Floor);
 
     /// <summary>Gets the changes that would create the same content in an empty set.</summary>
-    public IEnumerable<FactChange> Existing() =>
+    public IEnumerable<FactChange> ToChanges() =>
         _facts.Where(fact => !fact.IsTombstone).Select(fact => new FactChange(fact.Kind, fact.Key, fact.Value));
 
     /// <summary>
@@ -133,18 +133,18 @@ internal sealed partial class FactSet(FactLimits limits)
     {
         if (floor > Floor && floor <= Version)
         {
-            ForgetUpTo(floor);
+            RemoveTombstonesUpTo(floor);
         }
     }
 
     /// <summary>
     /// Removes the tombstones up to a floor. This is a separate method so that <see cref="RaiseFloor"/> does not allocate the closure on every call.
     /// </summary>
-    private void ForgetUpTo(ulong floor) => Commit(Array.FindAll(_facts, fact => !fact.IsTombstone || fact.Stamp > floor), Version, floor);
+    private void RemoveTombstonesUpTo(ulong floor) => Commit(Array.FindAll(_facts, fact => !fact.IsTombstone || fact.Stamp > floor), Version, floor);
 
     /// <summary>
     /// Writes a delta, the body of a <see cref="MessageKind.Facts"/> message. The delta holds the facts that a reader at <paramref name="since"/> lacks, in
-    /// stamp order, as many as fit in the buffer. While the result is <see cref="FactsWritten.Part"/>, call the method again with the same variable.
+    /// stamp order, as many as fit in the buffer. While the result is <see cref="FactsWritten.Partial"/>, call the method again with the same variable.
     /// </summary>
     /// <param name="writer">The writer. It must not have overflowed.</param>
     /// <param name="owner">The owner of the facts.</param>
@@ -189,7 +189,7 @@ internal sealed partial class FactSet(FactLimits limits)
         }
 
         since = new FactsPosition(upto, Math.Max(since.Floor, Floor));
-        return complete ? FactsWritten.Rest : FactsWritten.Part;
+        return complete ? FactsWritten.Complete : FactsWritten.Partial;
     }
 
     private Fact[] With(Fact fact, Fact? replaced) => [.. _facts.Where(other => other != replaced), fact];
@@ -201,7 +201,7 @@ internal sealed partial class FactSet(FactLimits limits)
         var (count, size, last) = (Count, SizeInBytes, 0UL);
         foreach (var fact in facts)
         {
-            if (limits.AdmitOwner(count, size))
+            if (limits.AllowsOwner(count, size))
             {
                 break;
             }
@@ -219,7 +219,7 @@ internal sealed partial class FactSet(FactLimits limits)
     {
         Version = version;
         Floor = floor;
-        _complete = Math.Max(_complete, version);
+        _highestVersion = Math.Max(_highestVersion, version);
         if (facts.AsSpan().SequenceEqual(_facts))
         {
             return;
@@ -227,19 +227,19 @@ internal sealed partial class FactSet(FactLimits limits)
 
         _facts = facts;
         SizeInBytes = SizeOf(facts);
-        _mapped = false;
+        _areMapsCurrent = false;
     }
 
     /// <summary>Computes the tags and maps that readers see. Unchanged ones stay the same object, so watchers detect changes by reference.</summary>
-    private FactSet Mapped()
+    private FactSet EnsureMaps()
     {
-        if (!_mapped)
+        if (!_areMapsCurrent)
         {
-            var tags = Present(FactKind.Tag).Select(fact => fact.Key).Order(StringComparer.Ordinal);
+            var tags = LiveFacts(FactKind.Tag).Select(fact => fact.Key).Order(StringComparer.Ordinal);
             _tags = tags.SequenceEqual(_tags, StringComparer.Ordinal) ? _tags : ImmutableSortedSet.CreateRange(StringComparer.Ordinal, tags);
-            _metadata = _metadata.With(Present(FactKind.Metadata));
-            _system = _system.With(Present(FactKind.System));
-            _mapped = true;
+            _metadata = _metadata.With(LiveFacts(FactKind.Metadata));
+            _system = _system.With(LiveFacts(FactKind.System));
+            _areMapsCurrent = true;
         }
 
         return this;
@@ -256,9 +256,9 @@ internal sealed partial class FactSet(FactLimits limits)
         return size;
     }
 
-    private IEnumerable<Fact> Present(FactKind kind) => _facts.Where(fact => fact.Kind == kind && !fact.IsTombstone);
+    private IEnumerable<Fact> LiveFacts(FactKind kind) => _facts.Where(fact => fact.Kind == kind && !fact.IsTombstone);
 
-    private Fact? Find(FactKind kind, string key) => Array.Find(_facts, fact => fact.Concerns(kind, key));
+    private Fact? Find(FactKind kind, string key) => Array.Find(_facts, fact => fact.HasKey(kind, key));
 
     // The number of facts with stamps up to the given one.
     private int CountUpTo(ulong stamp)

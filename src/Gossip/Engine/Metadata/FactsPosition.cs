@@ -21,10 +21,10 @@ internal enum FactsWritten
     Advert,
 
     /// <summary>Some of the missing facts were written, and more remain.</summary>
-    Part,
+    Partial,
 
     /// <summary>All remaining facts were written.</summary>
-    Rest,
+    Complete,
 }
 
 /// <summary>The result of <see cref="FactSet.Apply"/>.</summary>

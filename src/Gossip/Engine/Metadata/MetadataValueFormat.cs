@@ -90,7 +90,7 @@ internal static class MetadataValueFormat
         var known = reader.Next() && TryReadField(ref reader, ref value) && !reader.Next();
         if (!known)
         {
-            value = MetadataValue.OfUnknown(encoded);
+            value = MetadataValue.FromUnknown(encoded);
         }
 
         return true;
@@ -116,7 +116,7 @@ internal static class MetadataValueFormat
                 value = Encoding.UTF8.GetString(reader.Bytes);
                 return true;
             case (BytesField, WireType.Bytes):
-                value = MetadataValue.OfBytes(reader.Bytes);
+                value = MetadataValue.FromBytes(reader.Bytes);
                 return true;
             case (TimeField, WireType.Fixed64) when reader.Number <= (ulong)DateTime.MaxValue.Ticks:
                 return TryReadTime(ref reader, ref value);
@@ -146,7 +146,7 @@ internal static class MetadataValueFormat
             return false;
         }
 
-        value = MetadataValue.OfTime(ticks, (int)offset);
+        value = MetadataValue.FromTime(ticks, (int)offset);
         return true;
     }
 

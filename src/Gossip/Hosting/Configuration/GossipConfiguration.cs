@@ -13,22 +13,22 @@ internal static partial class GossipConfiguration
     /// <summary>Sets the options that the section contains.</summary>
     /// <param name="options">The options.</param>
     /// <param name="section">The section.</param>
-    /// <param name="log">Gets the logger factory. Called only if there is a warning to log.</param>
-    /// <param name="more">Reads additional options from the same section, or null.</param>
+    /// <param name="getLoggerFactory">Gets the logger factory. Called only if there is a warning to log.</param>
+    /// <param name="readAdditional">Reads additional options from the same section, or null.</param>
     /// <exception cref="OptionsValidationException">A value cannot be parsed. The message names each invalid key and says how to correct it.</exception>
-    public static void Bind(GossipOptions options, IConfigurationSection section, Func<ILoggerFactory?> log, Action<OptionSection>? more = null) => Bind(options.GetType(), section, log, whole =>
+    public static void Bind(GossipOptions options, IConfigurationSection section, Func<ILoggerFactory?> getLoggerFactory, Action<OptionSection>? readAdditional = null) => Bind(options.GetType(), section, getLoggerFactory, root =>
     {
-        Read(whole, options);
-        more?.Invoke(whole);
+        Read(root, options);
+        readAdditional?.Invoke(root);
     });
 
     /// <summary>Reads options of any type.</summary>
     /// <param name="type">The options type, which the exception reports.</param>
     /// <param name="section">The section.</param>
-    /// <param name="log">Gets the logger factory. Called only if there is a warning to log.</param>
+    /// <param name="getLoggerFactory">Gets the logger factory. Called only if there is a warning to log.</param>
     /// <param name="read">Reads each option.</param>
     /// <exception cref="OptionsValidationException">A value cannot be parsed. The message names each invalid key and says how to correct it.</exception>
-    public static void Bind(Type type, IConfigurationSection section, Func<ILoggerFactory?> log, Action<OptionSection> read)
+    public static void Bind(Type type, IConfigurationSection section, Func<ILoggerFactory?> getLoggerFactory, Action<OptionSection> read)
     {
         var result = OptionSection.Read(section, read);
         if (result.Failures.Count > 0)
@@ -36,7 +36,7 @@ internal static partial class GossipConfiguration
             throw new OptionsValidationException(Options.DefaultName, type, result.Failures);
         }
 
-        if (result.Warnings.Count > 0 && log()?.CreateLogger("Gossip") is { } logger)
+        if (result.Warnings.Count > 0 && getLoggerFactory()?.CreateLogger("Gossip") is { } logger)
         {
             foreach (var warning in result.Warnings)
             {
@@ -49,7 +49,7 @@ internal static partial class GossipConfiguration
     /// Warns of unknown keys in the <c>Listener</c> subsection (GossipWebListenerOptions). The .NET configuration binder reads that subsection, and
     /// silently ignores unknown keys.
     /// </summary>
-    public static void FindUnknownOfListener(OptionSection section) => section.Part("Listener", static () => "", static (listener, _) => listener.Known("Url"));
+    public static void WarnOfUnknownListenerKeys(OptionSection section) => section.Subsection("Listener", static () => "", static (listener, _) => listener.MarkKnown("Url"));
 
     private static void Read(OptionSection section, GossipOptions options)
     {
@@ -69,20 +69,20 @@ internal static partial class GossipConfiguration
         section.Choice<GossipProfile>(nameof(options.Profile), value => options.Profile = value);
         section.Flag(nameof(options.TcpOnly), value => options.TcpOnly = value);
         section.Flag(nameof(options.WebOnly), value => options.WebOnly = value);
-        section.Part(nameof(options.Web), () => options.Web ??= new WebOptions(), Read);
-        section.Part(nameof(options.Tls), () => options.Tls ??= new TlsOptions(), Read, () => options.Tls = null);
-        section.List(nameof(options.EncryptionKeys), options.EncryptionKeys, commasOnly: true, protects: true);
+        section.Subsection(nameof(options.Web), () => options.Web ??= new WebOptions(), Read);
+        section.Subsection(nameof(options.Tls), () => options.Tls ??= new TlsOptions(), Read, () => options.Tls = null);
+        section.List(nameof(options.EncryptionKeys), options.EncryptionKeys, commasOnly: true, isSecurityOption: true);
         section.Flag(nameof(options.AllowKeyChanges), value => options.AllowKeyChanges = value);
         section.Flag(nameof(options.AllowUpdates), value => options.AllowUpdates = value);
         section.Flag(nameof(options.AllowPlaintext), value => options.AllowPlaintext = value);
-        section.List(nameof(options.AllowedNetworks), options.AllowedNetworks, protects: true);
+        section.List(nameof(options.AllowedNetworks), options.AllowedNetworks, isSecurityOption: true);
         section.Number<int>(nameof(options.MaxDatagramSize), value => options.MaxDatagramSize = value);
         section.Number<int>(nameof(options.MaxMembers), value => options.MaxMembers = value);
         section.Number<int>(nameof(options.MaxMetadataBytes), value => options.MaxMetadataBytes = value);
         section.Duration(nameof(options.StopTimeout), value => options.StopTimeout = value);
-        section.Part(nameof(options.Table), () => options.Table ??= new TableOptions(), Read, () => options.Table = null);
-        section.Part(nameof(options.Messaging), () => options.Messaging ??= new MessagingOptions(), Read);
-        section.Part(nameof(options.Streaming), () => options.Streaming ??= new StreamingOptions(), Read);
+        section.Subsection(nameof(options.Table), () => options.Table ??= new TableOptions(), Read, () => options.Table = null);
+        section.Subsection(nameof(options.Messaging), () => options.Messaging ??= new MessagingOptions(), Read);
+        section.Subsection(nameof(options.Streaming), () => options.Streaming ??= new StreamingOptions(), Read);
     }
 
     private static void Read(OptionSection section, WebOptions web)

@@ -13,12 +13,12 @@ internal sealed class OptionSection
 {
     private readonly string _path;
     private readonly HashSet<string> _known = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<string, IConfigurationSection> _given;
+    private readonly Dictionary<string, IConfigurationSection> _children;
 
     private OptionSection(IConfiguration section, string path, List<string> failures, List<string> warnings)
     {
         (_path, Failures, Warnings) = (path, failures, warnings);
-        _given = section.GetChildren().ToDictionary(static child => child.Key, StringComparer.OrdinalIgnoreCase);
+        _children = section.GetChildren().ToDictionary(static child => child.Key, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>One message for each value that cannot be parsed. Each message says what to write instead.</summary>
@@ -30,20 +30,20 @@ internal sealed class OptionSection
     /// <summary>Reads a section with all its subsections.</summary>
     public static OptionSection Read(IConfigurationSection section, Action<OptionSection> read)
     {
-        var whole = new OptionSection(section, section.Path, [], []);
-        read(whole);
-        whole.FindUnknown();
-        return whole;
+        var root = new OptionSection(section, section.Path, [], []);
+        read(root);
+        root.WarnOfUnknownKeys();
+        return root;
     }
 
     /// <summary>Suppresses the unknown-key warning for a key that other code reads. Returns the key's value, or null if the key is absent or empty.</summary>
-    public string? Known(string key) => Given(key)?.Value is { } value && TextValue.Bare(value) is { Length: > 0 } bare ? bare : null;
+    public string? MarkKnown(string key) => GetChild(key)?.Value is { } value && TextValue.Unquote(value) is { Length: > 0 } bare ? bare : null;
 
     public void Text(string key, Action<string> set)
     {
         if (Scalar(key) is { } value)
         {
-            set(TextValue.Bare(value));
+            set(TextValue.Unquote(value));
         }
     }
 
@@ -56,30 +56,30 @@ internal sealed class OptionSection
         }
     }
 
-    public void Flag(string key, Action<bool> set) => Value<bool>(key, TextValue.TryFlag, set, "true or false");
+    public void Flag(string key, Action<bool> set) => Value<bool>(key, TextValue.TryParseBoolean, set, "true or false");
 
     public void Number<T>(string key, Action<T> set)
-        where T : struct, IBinaryInteger<T> => Value<T>(key, TextValue.TryNumber, set, "a whole number, such as 1400");
+        where T : struct, IBinaryInteger<T> => Value<T>(key, TextValue.TryParseInteger, set, "a whole number, such as 1400");
 
-    public void Duration(string key, Action<TimeSpan> set) => Value<TimeSpan>(key, TextValue.TryDuration, set, "for example 10s, 5m or 00:00:10");
+    public void Duration(string key, Action<TimeSpan> set) => Value<TimeSpan>(key, TextValue.TryParseDuration, set, "for example 10s, 5m or 00:00:10");
 
     public void Choice<T>(string key, Action<T> set)
-        where T : struct, Enum => Value<T>(key, TextValue.TryChoice, set, string.Join(", ", Enum.GetNames<T>()));
+        where T : struct, Enum => Value<T>(key, TextValue.TryParseEnum, set, string.Join(", ", Enum.GetNames<T>()));
 
     /// <summary>Reads a list, given either as numbered keys (<c>Seeds:0</c>, <c>Seeds:1</c>) or as one value with separators.</summary>
     /// <param name="key">The option.</param>
     /// <param name="list">The list to add the entries to.</param>
     /// <param name="commasOnly">Whether only commas separate entries, as with tags, which may contain any other character.</param>
-    /// <param name="protects">Whether this is a security option. If so, an empty list causes a warning, and a trailing comma is an error.</param>
-    public void List(string key, IList<string> list, bool commasOnly = false, bool protects = false)
+    /// <param name="isSecurityOption">Whether this is a security option. If so, an empty list causes a warning, and a trailing comma is an error.</param>
+    public void List(string key, IList<string> list, bool commasOnly = false, bool isSecurityOption = false)
     {
-        if (Given(key) is not { } given)
+        if (GetChild(key) is not { } option)
         {
             return;
         }
 
-        var entries = given.GetChildren().ToList();
-        if (entries.Count > 0 && !string.IsNullOrWhiteSpace(given.Value))
+        var entries = option.GetChildren().ToList();
+        if (entries.Count > 0 && !string.IsNullOrWhiteSpace(option.Value))
         {
             Failures.Add($"{Path(key)} has a value and numbered entries such as {entries[0].Path}, which contradict each other: remove the value or the entries.");
             return;
@@ -90,18 +90,18 @@ internal sealed class OptionSection
             Failures.Add($"{entry.Path} is empty. If it comes from a variable, set the variable. Otherwise, remove the key.");
         }
 
-        foreach (var written in entries.Prepend(given).Where(written => TextValue.HasGap(written.Value, mayEndWithComma: !protects)))
+        foreach (var item in entries.Prepend(option).Where(item => TextValue.HasEmptyEntry(item.Value, mayEndWithComma: !isSecurityOption)))
         {
-            Failures.Add($"{written.Path} has an empty entry next to a comma. Remove the comma, or set the variable that should supply the entry.");
+            Failures.Add($"{item.Path} has an empty entry next to a comma. Remove the comma, or set the variable that should supply the entry.");
         }
 
-        foreach (var entry in TextValue.Entries(given, commasOnly))
+        foreach (var entry in TextValue.SplitList(option, commasOnly))
         {
             list.Add(entry);
         }
 
         // This is only a warning, because an empty environment variable looks the same as a list that a file leaves empty on purpose.
-        if (protects && list.Count == 0)
+        if (isSecurityOption && list.Count == 0)
         {
             Warnings.Add($"{Path(key)} is empty, so it protects nothing. If it comes from a variable, set the variable.");
         }
@@ -110,21 +110,21 @@ internal sealed class OptionSection
     /// <summary>Reads a dictionary with user-defined keys.</summary>
     public void Map(string key, IDictionary<string, string> map)
     {
-        if (Given(key) is not { } given)
+        if (GetChild(key) is not { } option)
         {
             return;
         }
 
-        if (!string.IsNullOrWhiteSpace(given.Value))
+        if (!string.IsNullOrWhiteSpace(option.Value))
         {
             Failures.Add($"{Path(key)} has a value, but needs keys: write {Path(key)}:name = value.");
         }
 
-        foreach (var item in given.GetChildren())
+        foreach (var item in option.GetChildren())
         {
             if (item.Value is { } value)
             {
-                map[item.Key] = TextValue.Bare(value);
+                map[item.Key] = TextValue.Unquote(value);
             }
             else
             {
@@ -141,32 +141,32 @@ internal sealed class OptionSection
     /// <param name="get">Gets or creates the nested options object.</param>
     /// <param name="read">Reads the options.</param>
     /// <param name="remove">Removes the options object if the value is <c>false</c>. Null for a subsection that cannot be switched off.</param>
-    public void Part<T>(string key, Func<T> get, Action<OptionSection, T> read, Action? remove = null)
+    public void Subsection<T>(string key, Func<T> get, Action<OptionSection, T> read, Action? remove = null)
     {
-        if (Given(key) is not { } given)
+        if (GetChild(key) is not { } option)
         {
             return;
         }
 
-        var isWanted = true;
-        if (given.Value is { Length: > 0 } value && (!TextValue.TryFlag(TextValue.Bare(value), out isWanted) || (!isWanted && remove is null)))
+        var isEnabled = true;
+        if (option.Value is { Length: > 0 } value && (!TextValue.TryParseBoolean(TextValue.Unquote(value), out isEnabled) || (!isEnabled && remove is null)))
         {
             Failures.Add($"{Path(key)} is '{value}', but it is a section: write true for the defaults, {(remove is null ? "" : "false to switch it off, ")}or set its options.");
             return;
         }
 
-        if (!isWanted)
+        if (!isEnabled)
         {
             remove!();
             return;
         }
 
         // An empty environment variable counts as unset.
-        if (given.Value is not "" || given.GetChildren().Any())
+        if (option.Value is not "" || option.GetChildren().Any())
         {
-            var part = new OptionSection(given, Path(key), Failures, Warnings);
-            read(part, get());
-            part.FindUnknown();
+            var subsection = new OptionSection(option, Path(key), Failures, Warnings);
+            read(subsection, get());
+            subsection.WarnOfUnknownKeys();
         }
     }
 
@@ -174,44 +174,44 @@ internal sealed class OptionSection
 
     private void Value<T>(string key, TryRead<T> tryRead, Action<T> set, string example)
     {
-        if (Scalar(key) is not { } written)
+        if (Scalar(key) is not { } text)
         {
             return;
         }
 
-        if (tryRead(TextValue.Bare(written), out var value))
+        if (tryRead(TextValue.Unquote(text), out var value))
         {
             set(value);
         }
         else
         {
-            Failures.Add($"{Path(key)} is '{written}': write {example}, or remove the key.");
+            Failures.Add($"{Path(key)} is '{text}': write {example}, or remove the key.");
         }
     }
 
     /// <summary>Gets the single value of an option, or null if it is not set.</summary>
     private string? Scalar(string key)
     {
-        var given = Given(key);
-        if (given?.GetChildren().FirstOrDefault() is { } child)
+        var option = GetChild(key);
+        if (option?.GetChildren().FirstOrDefault() is { } child)
         {
             Failures.Add($"{Path(key)} takes one value, but has keys below it such as {child.Path}: write the value at {Path(key)} itself.");
         }
 
-        return given?.Value;
+        return option?.Value;
     }
 
-    private IConfigurationSection? Given(string key)
+    private IConfigurationSection? GetChild(string key)
     {
         _known.Add(key);
-        return _given.GetValueOrDefault(key);
+        return _children.GetValueOrDefault(key);
     }
 
     private string Path(string key) => _path.Length == 0 ? key : ConfigurationPath.Combine(_path, key);
 
-    private void FindUnknown()
+    private void WarnOfUnknownKeys()
     {
-        foreach (var key in _given.Keys.Where(key => !_known.Contains(key)))
+        foreach (var key in _children.Keys.Where(key => !_known.Contains(key)))
         {
             var nearest = _known.MinBy(known => SpellingSuggestion.Distance(key, known))!;
             Warnings.Add($"{Path(key)} is not an option, and has no effect{(SpellingSuggestion.IsNear(key, nearest) ? $": write {Path(nearest)}, if you mean that option" : "")}.");

@@ -4,7 +4,7 @@ namespace Gossip.Hosting;
 internal static class SpellingSuggestion
 {
     /// <summary>Whether two names differ in at most half of their letters.</summary>
-    public static bool IsNear(string written, string meant) => Distance(written, meant) * 2 <= Math.Max(written.Length, meant.Length);
+    public static bool IsNear(string actual, string candidate) => Distance(actual, candidate) * 2 <= Math.Max(actual.Length, candidate.Length);
 
     /// <summary>Computes the edit distance (Levenshtein 1966), ignoring case: the number of letters that must be changed, added or removed.</summary>
     public static int Distance(string from, string to)
@@ -15,9 +15,9 @@ internal static class SpellingSuggestion
             var diagonal = row[0]++;
             for (var j = 0; j < to.Length; j++)
             {
-                var changed = diagonal + (char.ToUpperInvariant(from[i]) == char.ToUpperInvariant(to[j]) ? 0 : 1);
+                var substitution = diagonal + (char.ToUpperInvariant(from[i]) == char.ToUpperInvariant(to[j]) ? 0 : 1);
                 diagonal = row[j + 1];
-                row[j + 1] = Math.Min(changed, 1 + Math.Min(row[j], diagonal));
+                row[j + 1] = Math.Min(substitution, 1 + Math.Min(row[j], diagonal));
             }
         }
 

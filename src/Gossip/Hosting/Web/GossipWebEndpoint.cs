@@ -15,14 +15,14 @@ namespace Gossip;
 public sealed class GossipWebEndpoint
 {
     /// <summary>The maximum size of a request body in bytes. A web server may refuse larger requests.</summary>
-    public const int MaxRequestBytes = HttpSegment.HeadSize + HttpSegment.MaxPayload;
+    public const int MaxRequestBytes = HttpSegment.HeaderSize + HttpSegment.MaxPayload;
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
     private readonly GossipNode _node;
     private readonly WebTokens _tokens;
     private readonly HttpSessions _sessions;
-    private readonly LogLimit _warnings;
+    private readonly LogLimit _warningLimit;
     private readonly CancellationToken _closing;
 
     /// <summary>Creates an endpoint for a node. Use the same instance for all requests to that node.</summary>
@@ -42,8 +42,8 @@ public sealed class GossipWebEndpoint
         _closing = closing;
         _node = node;
         _tokens = new WebTokens(node.Options.Web.Token);
-        _sessions = new HttpSessions(() => node.HasRoomForLink, link => node.AcceptAsync(link, closing), node.Time);
-        _warnings = new LogLimit(node.Time, WarningInterval);
+        _sessions = new HttpSessions(() => node.CanAcceptLink, link => node.AcceptAsync(link, closing), node.Time);
+        _warningLimit = new LogLimit(node.Time, WarningInterval);
     }
 
     /// <summary>The interval at which a web server has to send keep-alive frames on WebSockets.</summary>
@@ -75,10 +75,10 @@ public sealed class GossipWebEndpoint
         if (lifecycle is not null && node.Options.WebOnly)
         {
             lifecycle.StopsFirst = true;
-            return new GossipWebEndpoint(node) { MustListenFirst = !lifecycle.IsMine };
+            return new GossipWebEndpoint(node) { MustListenFirst = !lifecycle.OwnsNode };
         }
 
-        if (lifecycle is not { IsMine: true })
+        if (lifecycle is not { OwnsNode: true })
         {
             return new GossipWebEndpoint(node, stopping);
         }
@@ -92,7 +92,7 @@ public sealed class GossipWebEndpoint
     /// </summary>
     /// <param name="remote">The address that a connection comes from; null if it is unknown.</param>
     /// <returns>True if requests from that address may be answered.</returns>
-    public bool Admits(IPEndPoint? remote) => _node.Gate.Admits?.Invoke(SourceOf(remote)) != false;
+    public bool Admits(IPEndPoint? remote) => _node.Gate.SourceFilter?.Invoke(SourceOf(remote)) != false;
 
     /// <summary>Answers a request. For a WebSocket request, the task completes only when the connection ends.</summary>
     /// <param name="request">The request.</param>
@@ -101,9 +101,9 @@ public sealed class GossipWebEndpoint
     public async Task<GossipWebAnswer?> AnswerAsync(GossipWebRequest request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
-        if (Refusal(request) is { } refusal)
+        if (GetRefusal(request) is { } refusal)
         {
-            return Warned(request, refusal);
+            return LogRefusal(request, refusal);
         }
 
         var source = SourceOf(request.Remote);
@@ -112,7 +112,7 @@ public sealed class GossipWebEndpoint
             var answer = await _sessions.AnswerAsync(request.Body, source, cancellationToken).ConfigureAwait(false);
             return answer.Status == HttpStatusCode.OK
                 ? new GossipWebAnswer(answer.Status, answer.Body, ("Content-Type", HttpSegment.MediaType), ("Cache-Control", "no-store"))
-                : Warned(request, GossipWebAnswer.Refuse(answer.Status, answer.Reason));
+                : LogRefusal(request, GossipWebAnswer.Refuse(answer.Status, answer.Reason));
         }
 
         var socket = await request.AcceptWebSocket!().ConfigureAwait(false);
@@ -120,19 +120,19 @@ public sealed class GossipWebEndpoint
         return null;
     }
 
-    private GossipWebAnswer? Refusal(GossipWebRequest request)
+    private GossipWebAnswer? GetRefusal(GossipWebRequest request)
     {
-        if (_tokens.Accept(request.Authorization) is not true and var shown)
+        if (_tokens.Validate(request.Authorization) is not true and var isTokenValid)
         {
             return GossipWebAnswer.Refuse(
                 HttpStatusCode.Unauthorized,
-                shown is null
+                isTokenValid is null
                     ? "This gossip endpoint requires a bearer token: give every node the same Web.Token."
                     : "The bearer token does not match this node's: give every node the same Web.Token.",
                 ("WWW-Authenticate", "Bearer"));
         }
 
-        if (!_tokens.AreAskedFor && _node.Options is { EncryptionKeys.Count: 0, AllowPlaintext: false } && !IsLocal(request))
+        if (!_tokens.IsRequired && _node.Options is { EncryptionKeys.Count: 0, AllowPlaintext: false } && !IsLocal(request))
         {
             return GossipWebAnswer.Refuse(HttpStatusCode.Forbidden, "This node has neither Web.Token nor EncryptionKeys, so it accepts requests from its own machine only.");
         }
@@ -149,16 +149,16 @@ public sealed class GossipWebEndpoint
             return GossipWebAnswer.Refuse(HttpStatusCode.UpgradeRequired, "This is a gossip endpoint: it accepts only WebSockets and POST requests from other nodes.", ("Upgrade", "websocket"));
         }
 
-        return _node.HasRoomForLink ? null : GossipWebAnswer.Refuse(HttpStatusCode.ServiceUnavailable, HttpAnswer.NoRoom);
+        return _node.CanAcceptLink ? null : GossipWebAnswer.Refuse(HttpStatusCode.ServiceUnavailable, HttpAnswer.NoRoomMessage);
     }
 
     /// <summary>
     /// Logs a refusal, unless it is expected. Status 426 is expected when a browser opens the URL. Status 410 is expected when a peer uses an HTTP session
     /// that has ended, for example after a restart.
     /// </summary>
-    private GossipWebAnswer Warned(GossipWebRequest request, GossipWebAnswer refusal)
+    private GossipWebAnswer LogRefusal(GossipWebRequest request, GossipWebAnswer refusal)
     {
-        if (refusal.Status is not (HttpStatusCode.Gone or HttpStatusCode.UpgradeRequired) && _warnings.TryTake())
+        if (refusal.Status is not (HttpStatusCode.Gone or HttpStatusCode.UpgradeRequired) && _warningLimit.TryAcquire())
         {
             GossipLog.RequestRefused(_node.Logger, SourceOf(request.Remote).ToString(), (int)refusal.Status, refusal.Reason);
         }
@@ -168,9 +168,9 @@ public sealed class GossipWebEndpoint
 
     private static bool IsPost(GossipWebRequest request) => string.Equals(request.Method, "POST", StringComparison.OrdinalIgnoreCase);
 
-    private static bool IsLocal(GossipWebRequest request) => !request.IsForOthers && (request.Remote is null || IPAddress.IsLoopback(request.Remote.Address));
+    private static bool IsLocal(GossipWebRequest request) => !request.IsForwardedOrFromBrowser && (request.Remote is null || IPAddress.IsLoopback(request.Remote.Address));
 
     private static NodeEndpoint SourceOf(IPEndPoint? remote) => remote is null
-        ? NodeEndpoint.Nowhere
+        ? NodeEndpoint.NotListening
         : NodeEndpoint.From(remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address, (ushort)remote.Port);
 }

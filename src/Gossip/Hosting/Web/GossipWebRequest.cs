@@ -22,7 +22,7 @@ public sealed class GossipWebRequest
     /// Whether the request has a <c>Forwarded</c>, <c>X-Forwarded-For</c> or <c>Origin</c> header. Such a request was forwarded by a proxy or sent by a web
     /// page. It therefore never counts as coming from this machine, even if <see cref="Remote"/> is a loopback address. Default: false.
     /// </summary>
-    public bool IsForOthers { get; init; }
+    public bool IsForwardedOrFromBrowser { get; init; }
 
     /// <summary>The <c>Content-Length</c> header. Default: null, which means that the size of the body is unknown.</summary>
     public long? ContentLength { get; init; }

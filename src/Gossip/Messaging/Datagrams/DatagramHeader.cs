@@ -20,7 +20,7 @@ internal readonly record struct DatagramHeader(NodeInstance Target, ulong Number
         var reader = new WireReader(source);
         while (reader.Next())
         {
-            if (!address.TryTake(ref reader) && reader.Field is FirstMessageField or CreatedField)
+            if (!address.TryReadField(ref reader) && reader.Field is FirstMessageField or CreatedField)
             {
                 reader.Read(ref reader.Field == CreatedField ? ref created : ref first);
             }

@@ -11,7 +11,7 @@ namespace Gossip.Messaging;
 /// inline handlers (<c>HandleInline</c>), which run on the reading thread only for reliable messages. Messages for inline handlers wait in a bounded queue, and
 /// one pool thread runs the handlers.
 /// </remarks>
-internal sealed class DatagramInbox(IMessagingHost host, MessageIntake intake, AnswersUnderWay busy, MessagingCounters counters)
+internal sealed class DatagramInbox(IMessagingHost host, MessageIntake intake, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
     : IThreadPoolWorkItem
 {
     /// <summary>The size limit of the queue in bytes. It is about the size of the socket's receive buffer. Messages that do not fit are dropped.</summary>
@@ -48,7 +48,7 @@ internal sealed class DatagramInbox(IMessagingHost host, MessageIntake intake, A
             ArrayPool<byte>.Shared.Return(next.Messages);
         }
 
-        busy.End();
+        backgroundWork.End();
     }
 
     /// <summary>
@@ -124,7 +124,7 @@ internal sealed class DatagramInbox(IMessagingHost host, MessageIntake intake, A
             _isRunning = true;
         }
 
-        busy.Begin();
+        backgroundWork.Begin();
         host.Defer(this);
     }
 }

@@ -8,7 +8,7 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class DatagramOutbox(IMessagingHost host, NodeInstance target, MessagingCounters counters) : IThreadPoolWorkItem
 {
-    private readonly Lock _sending = new(); // keeps the batches in order; taken before _gate
+    private readonly Lock _sendLock = new(); // keeps the batches in order; taken before _gate
     private readonly Lock _gate = new();
 
     // A target that leaves and rejoins gets a new outbox, but still remembers the datagram numbers that it has received. Numbering therefore starts above all
@@ -18,10 +18,10 @@ internal sealed class DatagramOutbox(IMessagingHost host, NodeInstance target, M
     private bool _isCollecting; // another thread is about to send the batch
 
     /// <summary>The result that all successful sends to this node share.</summary>
-    public SendResult Sent => field ??= new([new TargetResult(target, SendOutcome.Sent, null)]);
+    public SendResult SentResult => field ??= new([new TargetResult(target, SendOutcome.Sent, null)]);
 
     /// <summary>The result of a send for which <see cref="TrySend"/> returned false.</summary>
-    public SendResult NotSent => new([new TargetResult(target, Failure.Outcome, Failure.Error)]);
+    public SendResult NotSentResult => new([new TargetResult(target, Failure.Outcome, Failure.Error)]);
 
     /// <summary>The outcome of a message whose datagram the local host could not send.</summary>
     public static Answer Failure => new(SendOutcome.Unreachable, "this host could not send the datagram");
@@ -72,7 +72,7 @@ internal sealed class DatagramOutbox(IMessagingHost host, NodeInstance target, M
     /// <summary>Sends the collected messages. Returns false if the local host could not send them.</summary>
     public bool Flush()
     {
-        lock (_sending)
+        lock (_sendLock)
         {
             DatagramBatch batch;
             ClusterMember member;

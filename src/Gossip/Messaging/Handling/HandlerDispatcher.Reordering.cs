@@ -13,11 +13,11 @@ internal sealed partial class HandlerDispatcher
     private readonly HashSet<ArrivalOrder> _orders = []; // one for each sender with messages that wait for an earlier one
 
     /// <summary>Records the arrival of a reliable message that reaches no handler. Releases later messages that were waiting for it.</summary>
-    public void Arrive(ArrivalOrder order, ulong sequence, ulong oldest)
+    public void RecordArrival(ArrivalOrder order, ulong sequence, ulong oldest)
     {
         lock (_gate)
         {
-            order.Arrive(sequence, oldest);
+            order.RecordArrival(sequence, oldest);
             Release(order);
             StartSlots();
         }
@@ -27,11 +27,11 @@ internal sealed partial class HandlerDispatcher
     /// Handles a duplicate of a reliable message. Only records <paramref name="oldest"/>, the number of the oldest message for which the sender still awaits an
     /// answer. The duplicate must not count as an arrival, because another thread may be about to enqueue the first copy.
     /// </summary>
-    public void Raise(ArrivalOrder order, ulong oldest)
+    public void AdvanceOldest(ArrivalOrder order, ulong oldest)
     {
         lock (_gate)
         {
-            order.Raise(oldest);
+            order.AdvanceOldest(oldest);
             Release(order);
             StartSlots();
         }
@@ -50,17 +50,17 @@ internal sealed partial class HandlerDispatcher
     /// <summary>Releases, in order, the held messages whose predecessors have all arrived.</summary>
     private void Release(ArrivalOrder? order)
     {
-        if (order is null || order.Held == 0)
+        if (order is null || order.HeldCount == 0)
         {
             return;
         }
 
         while (order.TryRelease(out var message))
         {
-            Pass(message);
+            EnterGates(message);
         }
 
-        if (order.Held == 0)
+        if (order.HeldCount == 0)
         {
             _orders.Remove(order);
         }
@@ -77,10 +77,10 @@ internal sealed partial class HandlerDispatcher
             {
                 foreach (var message in order.Take(message => _time.GetElapsedTime(message.Arrived) >= message.Timeout))
                 {
-                    Pass(message);
+                    EnterGates(message);
                 }
 
-                if (order.Held == 0)
+                if (order.HeldCount == 0)
                 {
                     _orders.Remove(order);
                 }

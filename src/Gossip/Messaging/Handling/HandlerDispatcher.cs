@@ -12,17 +12,17 @@ internal sealed partial class HandlerDispatcher
     /// Limits one handler's share of the queue. A handler may occupy at most this multiple of the space that is still free, counted both in messages and in
     /// bytes.
     /// </summary>
-    private const int LargestShare = 7;
+    private const int MaxShareFactor = 7;
 
     private readonly Lock _gate = new();
     private readonly MessagingOptions _options;
     private readonly TimeProvider _time;
     private readonly Func<InboundMessage, ValueTask> _run;
-    private readonly Queue<HandlerEntry> _turns = new(); // handlers with messages that only wait for a slot
+    private readonly Queue<HandlerEntry> _readyHandlers = new(); // handlers with messages that only wait for a slot
     private readonly Queue<InboundMessage> _passed = new(); // messages that have just passed their last gate
-    private readonly List<HandlerSlot> _all = []; // created on demand
-    private readonly Stack<HandlerSlot> _slots = new(); // the idle ones
-    private readonly HashSet<HandlerEntry> _entries = []; // handlers whose gates are in use
+    private readonly List<HandlerSlot> _allSlots = []; // created on demand
+    private readonly Stack<HandlerSlot> _idleSlots = new(); // the idle ones
+    private readonly HashSet<HandlerEntry> _gatedHandlers = []; // handlers whose gates are in use
     private readonly HashSet<HandlerSlot> _excluded = []; // slots that WhenIdle ignores, because their handlers are awaiting WhenIdle
     private int _running;
     private int _threads; // running handlers that occupy a thread, as opposed to being suspended in an await
@@ -62,19 +62,19 @@ internal sealed partial class HandlerDispatcher
     /// Whether a message of this size would be accepted now. Unless the caller holds the lock, the result is only a hint. Callers use the hint to avoid copying
     /// a message that would be refused.
     /// </summary>
-    public bool HasRoom(HandlerEntry handler, int size) => Obstacle(handler, size) is null;
+    public bool HasRoom(HandlerEntry handler, int size) => GetRefusalReason(handler, size) is null;
 
     /// <summary>Gets the reason why a message of this size would be refused now, or null when there is room.</summary>
-    public string? Obstacle(HandlerEntry handler, int size)
+    public string? GetRefusalReason(HandlerEntry handler, int size)
     {
-        var bytes = _options.HandlerBytes - Volatile.Read(ref _bytes);
+        var freeBytes = _options.HandlerBytes - Volatile.Read(ref _bytes);
 
         // MaxShareFactor limits one handler to 7/8 of the queue. The queue is a seventh larger, so that one handler can still queue HandlerQueue messages.
-        var places = (long)_options.HandlerQueue + (_options.HandlerQueue / LargestShare) - _waiting;
+        var freeEntries = (long)_options.HandlerQueue + (_options.HandlerQueue / MaxShareFactor) - _waiting;
         return _closed ? Refusal.Stopping
-            : size > bytes || handler.Bytes / LargestShare > bytes ? Refusal.BytesFullThere
-            : handler.Waiting / LargestShare < places || (handler.Waiting == 0 && HasSlot(handler)) ? null
-            : Refusal.QueueFullThere;
+            : size > freeBytes || handler.Bytes / MaxShareFactor > freeBytes ? Refusal.TargetBufferFull
+            : handler.Waiting / MaxShareFactor < freeEntries || (handler.Waiting == 0 && HasSlot(handler)) ? null
+            : Refusal.TargetQueueFull;
     }
 
     /// <summary>Accepts a message unless there is no room for it. Never blocks.</summary>
@@ -83,20 +83,20 @@ internal sealed partial class HandlerDispatcher
         lock (_gate)
         {
             // If later messages were already passed on without this one, its sender has abandoned it. Handling it now would break the order.
-            var isPast = message.Key is not null && message.Order?.IsPast(message.Context.Id) == true;
-            message.Order?.Arrive(message.Context.Id, message.Oldest);
-            var isTaken = !isPast && HasRoom(message.Handler, message.Context.Size);
-            if (isTaken)
+            var isTooLate = message.Key is not null && message.Order?.IsTooLate(message.Context.Id) == true;
+            message.Order?.RecordArrival(message.Context.Id, message.Oldest);
+            var isAccepted = !isTooLate && HasRoom(message.Handler, message.Context.Size);
+            if (isAccepted)
             {
                 _bytes += message.Context.Size;
                 message.Handler.Bytes += message.Context.Size;
                 message.Handler.Unfinished++;
-                Take(message);
+                Enqueue(message);
             }
 
             Release(message.Order);
             StartSlots();
-            return isTaken;
+            return isAccepted;
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed partial class HandlerDispatcher
     {
         lock (_gate)
         {
-            if (_all.Contains(slot) && slot.Count > 0 && _excluded.Add(slot))
+            if (_allSlots.Contains(slot) && slot.Count > 0 && _excluded.Add(slot))
             {
                 SignalWhenIdle();
             }
@@ -145,26 +145,26 @@ internal sealed partial class HandlerDispatcher
         lock (_gate)
         {
             _closed = true;
-            InboundMessage[] rest =
-                [.. _all.SelectMany(static slot => slot.TakeBack()), .. _turns.SelectMany(static handler => handler.TakeReady()), .. _entries.SelectMany(static entry => entry.Clear()), .. _orders.SelectMany(static order => order.Take(static _ => true))];
-            _turns.Clear();
+            InboundMessage[] unstarted =
+                [.. _allSlots.SelectMany(static slot => slot.TakeUnstarted()), .. _readyHandlers.SelectMany(static handler => handler.TakeReady()), .. _gatedHandlers.SelectMany(static entry => entry.TakeWaitingAtGates()), .. _orders.SelectMany(static order => order.Take(static _ => true))];
+            _readyHandlers.Clear();
             _orders.Clear();
             _waiting = 0;
             _sweep.Dispose();
-            return rest;
+            return unstarted;
         }
     }
 
     /// <summary>Gives a slot its next messages. Returns false when there are none for it. The slot is then idle, and another thread may use it.</summary>
-    public bool TryNext(HandlerSlot slot)
+    public bool TryAssignNext(HandlerSlot slot)
     {
         lock (_gate)
         {
-            var last = Settle(slot);
+            var last = ReleaseQueueSpace(slot);
 
             // A batch of slow messages occupies its slot for a long time, so batches are used only while at least half of the slots are free.
-            if (_turns.Count == 0 && _running <= _options.HandlerConcurrency / 2 && _threads <= _options.HandlerThreads / 2
-                && last.Handler.OnlyGateOf(last) is { } gate && slot.TryGiveBatch(gate))
+            if (_readyHandlers.Count == 0 && _running <= _options.HandlerConcurrency / 2 && _threads <= _options.HandlerThreads / 2
+                && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate))
             {
                 return true;
             }
@@ -174,22 +174,22 @@ internal sealed partial class HandlerDispatcher
             last.Handler.Running--;
             if (last.Handler.HasGates)
             {
-                Leave(last);
+                LeaveGates(last);
             }
 
-            var goesOn = TryTakeReady(out var message);
-            if (goesOn)
+            var hasNext = TryTakeReady(out var message);
+            if (hasNext)
             {
-                slot.Give(message);
+                slot.Assign(message);
             }
             else
             {
-                _slots.Push(slot);
+                _idleSlots.Push(slot);
             }
 
             StartSlots();
             SignalWhenIdle();
-            return goesOn;
+            return hasNext;
         }
     }
 
@@ -212,21 +212,21 @@ internal sealed partial class HandlerDispatcher
     /// </summary>
     private bool HasSlot(HandlerEntry handler)
     {
-        var times = handler.Running == 0 && _options.HandlerConcurrency > 1 ? 2L : 1;
-        return _running < _options.HandlerConcurrency * times && _threads < _options.HandlerThreads * times;
+        var multiplier = handler.Running == 0 && _options.HandlerConcurrency > 1 ? 2L : 1;
+        return _running < _options.HandlerConcurrency * multiplier && _threads < _options.HandlerThreads * multiplier;
     }
 
     /// <summary>Releases the queue space of the messages that a slot has handled. Returns the last of these messages.</summary>
-    private InboundMessage Settle(HandlerSlot slot)
+    private InboundMessage ReleaseQueueSpace(HandlerSlot slot)
     {
-        foreach (ref readonly var message in slot.Given)
+        foreach (ref readonly var message in slot.Messages)
         {
             _bytes -= message.Context.Size;
             message.Handler.Bytes -= message.Context.Size;
             message.Handler.Unfinished--;
             if (slot.HasBatch && !_closed)
             {
-                WaitNoMore(message);
+                DecrementWaiting(message);
             }
         }
 
@@ -235,18 +235,18 @@ internal sealed partial class HandlerDispatcher
             _excluded.Remove(slot);
         }
 
-        var last = slot.Given[^1];
+        var last = slot.Messages[^1];
         slot.Clear();
         return last;
     }
 
-    private void Take(in InboundMessage message)
+    private void Enqueue(in InboundMessage message)
     {
         _waiting++;
         message.Handler.Waiting++;
         if (message.Order is not { } order || message.Key is null || order.IsNext(message.Context.Id))
         {
-            Pass(message);
+            EnterGates(message);
         }
         else
         {
@@ -254,66 +254,66 @@ internal sealed partial class HandlerDispatcher
         }
     }
 
-    private void Pass(in InboundMessage message)
+    private void EnterGates(in InboundMessage message)
     {
         if (message.Handler.HasGates)
         {
-            _entries.Add(message.Handler);
-            if (!message.Handler.TryPass(message))
+            _gatedHandlers.Add(message.Handler);
+            if (!message.Handler.TryEnterGates(message))
             {
                 return;
             }
         }
 
-        Ready(message);
+        MarkReady(message);
     }
 
-    private void Ready(in InboundMessage message)
+    private void MarkReady(in InboundMessage message)
     {
         if (message.Handler.Ready.Count == 0)
         {
-            _turns.Enqueue(message.Handler);
+            _readyHandlers.Enqueue(message.Handler);
         }
 
         message.Handler.Ready.Enqueue(message);
     }
 
-    private void WaitNoMore(in InboundMessage message)
+    private void DecrementWaiting(in InboundMessage message)
     {
         _waiting--;
         message.Handler.Waiting--;
     }
 
-    private void Leave(in InboundMessage message)
+    private void LeaveGates(in InboundMessage message)
     {
-        message.Handler.Leave(message, _passed);
+        message.Handler.LeaveGates(message, _passed);
         while (_passed.TryDequeue(out var next))
         {
-            Ready(next);
+            MarkReady(next);
         }
 
         if (message.Handler.IsIdle)
         {
-            _entries.Remove(message.Handler);
+            _gatedHandlers.Remove(message.Handler);
         }
     }
 
     /// <summary>Takes a message from the next handler, in round-robin order, that can get a slot. Counts the message as running.</summary>
     private bool TryTakeReady(out InboundMessage message)
     {
-        for (var left = _turns.Count; left > 0; left--)
+        for (var left = _readyHandlers.Count; left > 0; left--)
         {
-            var handler = _turns.Dequeue();
-            var isNext = HasSlot(handler);
-            message = isNext ? handler.Ready.Dequeue() : default;
+            var handler = _readyHandlers.Dequeue();
+            var hasSlot = HasSlot(handler);
+            message = hasSlot ? handler.Ready.Dequeue() : default;
             if (handler.Ready.Count > 0)
             {
-                _turns.Enqueue(handler);
+                _readyHandlers.Enqueue(handler);
             }
 
-            if (isNext)
+            if (hasSlot)
             {
-                WaitNoMore(message);
+                DecrementWaiting(message);
                 _running++;
                 _threads++;
                 handler.Running++;
@@ -329,13 +329,13 @@ internal sealed partial class HandlerDispatcher
     {
         while (TryTakeReady(out var message))
         {
-            if (!_slots.TryPop(out var slot))
+            if (!_idleSlots.TryPop(out var slot))
             {
                 slot = new HandlerSlot(this, _run);
-                _all.Add(slot);
+                _allSlots.Add(slot);
             }
 
-            slot.Give(message);
+            slot.Assign(message);
             slot.Start();
         }
     }

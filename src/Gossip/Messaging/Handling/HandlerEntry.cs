@@ -6,8 +6,8 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
 {
-    private readonly HandlerGate? _all = options.MaxConcurrency is { } limit ? new HandlerGate(limit) : null;
-    private readonly Dictionary<object, HandlerGate> _byKey = [];
+    private readonly HandlerGate? _concurrencyGate = options.MaxConcurrency is { } limit ? new HandlerGate(limit) : null;
+    private readonly Dictionary<object, HandlerGate> _gatesByKey = [];
 
     public MessageHandler Run => run;
 
@@ -20,7 +20,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     public bool IsOrdered { get; } = options.Ordering != MessageOrdering.None;
 
     /// <summary>Whether all gates are unused: no message is inside a gate or waiting at one.</summary>
-    public bool IsIdle => _byKey.Count == 0 && _all is not { IsIdle: false };
+    public bool IsIdle => _gatesByKey.Count == 0 && _concurrencyGate is not { IsIdle: false };
 
     /// <summary>The messages that have passed all gates and are waiting for a slot.</summary>
     public Queue<InboundMessage> Ready { get; } = new();
@@ -38,21 +38,21 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     public long Bytes { get; set; }
 
     /// <summary>
-    /// Gets the ordering key of a message. <paramref name="sender"/> is optional: an already boxed copy of the sender, which saves an allocation.
+    /// Gets the ordering key of a message. <paramref name="boxedSender"/> is optional: an already boxed copy of the sender, which saves an allocation.
     /// </summary>
-    public object? KeyOf(MessageContext context, object? sender) => options.Ordering.KeyOf(context, sender);
+    public object? KeyOf(MessageContext context, object? boxedSender) => options.Ordering.KeyOf(context, boxedSender);
 
     /// <summary>
     /// Passes a message through the gate of its ordering key, and then through the handler's own gate. <paramref name="from"/> is the gate to start at.
     /// Returns false when the message must wait at a gate.
     /// </summary>
-    public bool TryPass(in InboundMessage message, HandlerStage from = HandlerStage.Key)
+    public bool TryEnterGates(in InboundMessage message, HandlerStage from = HandlerStage.Key)
     {
         if (from == HandlerStage.Key && message.Key is { } key)
         {
-            if (!_byKey.TryGetValue(key, out var gate))
+            if (!_gatesByKey.TryGetValue(key, out var gate))
             {
-                _byKey[key] = gate = new HandlerGate(limit: 1);
+                _gatesByKey[key] = gate = new HandlerGate(limit: 1);
             }
 
             if (!gate.TryEnter(message))
@@ -61,35 +61,35 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
             }
         }
 
-        return _all is null || _all.TryEnter(message);
+        return _concurrencyGate is null || _concurrencyGate.TryEnter(message);
     }
 
     /// <summary>
     /// Releases the gates of a handled message, so that waiting messages can proceed. Messages that thereby pass their last gate are added to
     /// <paramref name="passed"/>.
     /// </summary>
-    public void Leave(in InboundMessage message, Queue<InboundMessage> passed)
+    public void LeaveGates(in InboundMessage message, Queue<InboundMessage> passed)
     {
-        if (_all is not null && _all.Leave(out var next))
+        if (_concurrencyGate is not null && _concurrencyGate.Leave(out var next))
         {
             passed.Enqueue(next);
         }
 
-        if (message.Key is not { } key || !_byKey.TryGetValue(key, out var gate))
+        if (message.Key is not { } key || !_gatesByKey.TryGetValue(key, out var gate))
         {
             return;
         }
 
         if (gate.Leave(out next))
         {
-            if (TryPass(next, HandlerStage.Handler))
+            if (TryEnterGates(next, HandlerStage.Handler))
             {
                 passed.Enqueue(next);
             }
         }
         else if (gate.IsIdle)
         {
-            _byKey.Remove(key);
+            _gatesByKey.Remove(key);
         }
     }
 
@@ -97,19 +97,19 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// Gets the gate of a message's ordering key, if that is the only gate to pass. Returns null if the message has no key, or the handler has its own
     /// concurrency limit.
     /// </summary>
-    public HandlerGate? OnlyGateOf(in InboundMessage message) =>
-        _all is null && message.Key is { } key ? _byKey.GetValueOrDefault(key) : null;
+    public HandlerGate? GetSoleGate(in InboundMessage message) =>
+        _concurrencyGate is null && message.Key is { } key ? _gatesByKey.GetValueOrDefault(key) : null;
 
     /// <summary>Removes and returns the messages that wait for a slot.</summary>
     public InboundMessage[] TakeReady()
     {
-        var rest = Ready.ToArray();
+        var messages = Ready.ToArray();
         Ready.Clear();
-        return rest;
+        return messages;
     }
 
     /// <summary>Removes and returns the messages that wait at a gate.</summary>
-    public IEnumerable<InboundMessage> Clear() => [.. _byKey.Values.SelectMany(static gate => gate.Clear()), .. _all?.Clear() ?? []];
+    public IEnumerable<InboundMessage> TakeWaitingAtGates() => [.. _gatesByKey.Values.SelectMany(static gate => gate.Clear()), .. _concurrencyGate?.Clear() ?? []];
 }
 
 /// <summary>The gates that a message passes, in order: the gate of its ordering key, then the gate of the handler's concurrency limit.</summary>

@@ -10,10 +10,10 @@ internal sealed class HandlerGate(int limit)
     /// The largest number of waiting messages that a worker (<see cref="HandlerSlot"/>) takes in one batch. The worker takes the dispatcher's lock only once
     /// per batch, which makes the cost of locking negligible.
     /// </summary>
-    public const int LongestBatch = 32;
+    public const int MaxBatchCount = 32;
 
-    /// <summary>The payload size in bytes at which a batch ends, even if it has fewer than <see cref="LongestBatch"/> messages.</summary>
-    private const int LargestBatch = 64 * 1024;
+    /// <summary>The payload size in bytes at which a batch ends, even if it has fewer than <see cref="MaxBatchCount"/> messages.</summary>
+    private const int MaxBatchBytes = 64 * 1024;
 
     private readonly Queue<InboundMessage> _waiting = new();
     private int _inside;
@@ -52,7 +52,7 @@ internal sealed class HandlerGate(int limit)
     public int TakeBatch(Span<InboundMessage> batch)
     {
         var count = 0;
-        for (var bytes = 0L; count < batch.Length && bytes < LargestBatch && _waiting.TryDequeue(out var next); count++)
+        for (var bytes = 0L; count < batch.Length && bytes < MaxBatchBytes && _waiting.TryDequeue(out var next); count++)
         {
             batch[count] = next;
             bytes += next.Context.Size;
@@ -64,8 +64,8 @@ internal sealed class HandlerGate(int limit)
     /// <summary>Removes and returns the waiting messages.</summary>
     public InboundMessage[] Clear()
     {
-        var rest = _waiting.ToArray();
+        var messages = _waiting.ToArray();
         _waiting.Clear();
-        return rest;
+        return messages;
     }
 }

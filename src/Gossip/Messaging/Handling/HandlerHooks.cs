@@ -4,9 +4,9 @@ namespace Gossip.Messaging;
 internal static class HandlerHooks
 {
     public static ValueTask<MessagePayload> RunAsync(this IMessagingHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run) =>
-        hooks.WantsHandlers ? TellAsync(hooks, time, context, run) : run();
+        hooks.WantsHandlers ? RunWithEventsAsync(hooks, time, context, run) : run();
 
-    private static async ValueTask<MessagePayload> TellAsync(IMessagingHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run)
+    private static async ValueTask<MessagePayload> RunWithEventsAsync(IMessagingHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run)
     {
         Exception? error = null;
         var start = time.GetTimestamp();

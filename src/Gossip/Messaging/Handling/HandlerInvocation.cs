@@ -18,7 +18,7 @@ internal sealed class HandlerInvocation(
     /// <summary>
     /// Whether handlers can run without a <see cref="MessageContext"/>. Middleware, traces, metrics and hooks need one. False after the node has stopped.
     /// </summary>
-    public bool MayRunInline => pipeline.IsEmpty && !IsWatched && !_stopped.IsCancellationRequested;
+    public bool MayRunInline => pipeline.IsEmpty && !IsInstrumented && !_stopped.IsCancellationRequested;
 
     public void Stop()
     {
@@ -31,19 +31,19 @@ internal sealed class HandlerInvocation(
     {
         try
         {
-            if (Obstacle(message, out var handler) is { } answer)
+            if (GetRejection(message, out var handler) is { } answer)
             {
                 Finish(message, answer);
                 return default;
             }
 
             var token = message.Cancellation?.Token ?? _stopped.Token;
-            if (IsWatched)
+            if (IsInstrumented)
             {
-                return new ValueTask(RunWatchedAsync(message, handler!, token));
+                return new ValueTask(RunInstrumentedAsync(message, handler!, token));
             }
 
-            return Conclude(message, Start(handler!, message.Context, token), token);
+            return Respond(message, Invoke(handler!, message.Context, token), token);
         }
         catch (Exception e)
         {
@@ -55,7 +55,7 @@ internal sealed class HandlerInvocation(
     /// <summary>Runs an inline handler on this thread, and records its outcome.</summary>
     public void RunInline(InlineHandler handler, in MessageOrigin origin, in Envelope envelope)
     {
-        var before = ExecutionContext.Capture();
+        var executionContext = ExecutionContext.Capture();
         counters.CountReceived();
         try
         {
@@ -68,9 +68,9 @@ internal sealed class HandlerInvocation(
         }
         finally
         {
-            if (before is not null)
+            if (executionContext is not null)
             {
-                ExecutionContext.Restore(before);
+                ExecutionContext.Restore(executionContext);
             }
         }
 
@@ -91,12 +91,12 @@ internal sealed class HandlerInvocation(
 
         if (message.Answers is { } answers)
         {
-            Conclude(answers, message.Mode, context.Id, answer);
+            Respond(answers, message.Mode, context.Id, answer);
         }
     }
 
     /// <summary>Queues the answer to a message for its sender, unless the node has stopped.</summary>
-    public void Conclude(AnswerPath answers, MessageMode mode, ulong sequence, in Answer answer)
+    public void Respond(AnswerPath answers, MessageMode mode, ulong sequence, in Answer answer)
     {
         if (_stopped.IsCancellationRequested)
         {
@@ -117,7 +117,7 @@ internal sealed class HandlerInvocation(
         answers.Add(mode, sequence, answer);
     }
 
-    private bool IsWatched => GossipTracing.HasListeners || host.Hooks.WantsHandlers || host.Instruments is { IsWatched: true };
+    private bool IsInstrumented => GossipTracing.HasListeners || host.Hooks.WantsHandlers || host.Instruments is { IsEnabled: true };
 
     private void OnInlineFailed(in MessageOrigin origin, in Envelope envelope, Exception error)
     {
@@ -125,14 +125,14 @@ internal sealed class HandlerInvocation(
         host.Logger.HandlerFailed(envelope.Type, MessageVerb.Message, envelope.Address.Sequence, origin.Sender, error);
         if (envelope.Mode == MessageMode.Reliable)
         {
-            Conclude(origin.Answers!, envelope.Mode, envelope.Address.Sequence, Answer.Failed(error));
+            Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, Answer.Failed(error));
         }
     }
 
     /// <summary>Calls a handler. Async-local values that it sets do not reach the next handler.</summary>
-    private ValueTask<MessagePayload> Start(MessageHandler handler, MessageContext context, CancellationToken token)
+    private ValueTask<MessagePayload> Invoke(MessageHandler handler, MessageContext context, CancellationToken token)
     {
-        var before = ExecutionContext.Capture();
+        var executionContext = ExecutionContext.Capture();
         try
         {
             // The library's own messages bypass the middleware.
@@ -144,9 +144,9 @@ internal sealed class HandlerInvocation(
         }
         finally
         {
-            if (before is not null)
+            if (executionContext is not null)
             {
-                ExecutionContext.Restore(before);
+                ExecutionContext.Restore(executionContext);
             }
         }
     }
@@ -155,7 +155,7 @@ internal sealed class HandlerInvocation(
     /// Gets the answer for a queued message that cannot be handled: its handler is gone, the node has stopped, or the message has expired. Returns null if
     /// the handler can run.
     /// </summary>
-    private Answer? Obstacle(in InboundMessage message, out MessageHandler? handler)
+    private Answer? GetRejection(in InboundMessage message, out MessageHandler? handler)
     {
         var context = message.Context;
         var entry = handlers.Find(context.Type, context.Verb);
@@ -173,18 +173,18 @@ internal sealed class HandlerInvocation(
             return Answer.Refused(Refusal.Stopping);
         }
 
-        return message.IsAnswered && host.TimeProvider.GetElapsedTime(message.Arrived) >= message.Timeout ? Answer.Refused(Refusal.Expired) : null;
+        return message.NeedsAnswer && host.TimeProvider.GetElapsedTime(message.Arrived) >= message.Timeout ? Answer.Refused(Refusal.Expired) : null;
     }
 
-    private async Task RunWatchedAsync(InboundMessage message, MessageHandler handler, CancellationToken token)
+    private async Task RunInstrumentedAsync(InboundMessage message, MessageHandler handler, CancellationToken token)
     {
         try
         {
             using var activity = GossipTracing.StartHandle(message.Context, host.Logger);
             var started = host.TimeProvider.GetTimestamp();
             var running = message.Context.Type < MessageTypeNumber.FirstLibrary
-                ? Start(handler, message.Context, token) // a message of the library
-                : host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Start(handler, message.Context, token));
+                ? Invoke(handler, message.Context, token) // a message of the library
+                : host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(handler, message.Context, token));
             var outcome = await FinishAsync(message, running, activity, token).ConfigureAwait(false);
             if (message.Context.Type >= MessageTypeNumber.FirstLibrary)
             {
@@ -198,7 +198,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Finishes a message at once if its handler has already succeeded. Otherwise, finishes it when the handler ends.</summary>
-    private ValueTask Conclude(in InboundMessage message, ValueTask<MessagePayload> running, CancellationToken token)
+    private ValueTask Respond(in InboundMessage message, ValueTask<MessagePayload> running, CancellationToken token)
     {
         if (!running.IsCompletedSuccessfully)
         {
@@ -206,14 +206,14 @@ internal sealed class HandlerInvocation(
         }
 
         var reply = running.Result;
-        if (message.IsAnswered && PartSender.IsLarge(reply))
+        if (message.NeedsAnswer && PartSender.IsLarge(reply))
         {
             return new ValueTask(FinishAsync(message, new ValueTask<MessagePayload>(reply), activity: null, token));
         }
 
-        if (message.IsAnswered)
+        if (message.NeedsAnswer)
         {
-            Finish(message, Handled(message.Context, reply));
+            Finish(message, CreateHandledAnswer(message.Context, reply));
         }
 
         return default;
@@ -223,8 +223,8 @@ internal sealed class HandlerInvocation(
     {
         try
         {
-            var answer = await AnswerAsync(message.Context, running, activity, token).ConfigureAwait(false);
-            Finish(message, PartSender.IsLarge(answer.Reply) ? await SendAheadAsync(message, answer, token).ConfigureAwait(false) : answer);
+            var answer = await AwaitAnswerAsync(message.Context, running, activity, token).ConfigureAwait(false);
+            Finish(message, PartSender.IsLarge(answer.Reply) ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
             return answer.Outcome;
         }
         catch (Exception e)
@@ -237,17 +237,17 @@ internal sealed class HandlerInvocation(
     /// <summary>
     /// Sends the parts of a reply that is too large for one frame. Returns the answer that carries the tail of the reply, or the failure.
     /// </summary>
-    private async ValueTask<Answer> SendAheadAsync(InboundMessage message, Answer answer, CancellationToken token)
+    private async ValueTask<Answer> SendReplyPartsAsync(InboundMessage message, Answer answer, CancellationToken token)
     {
-        var list = parts.Cut(answer.Reply);
-        var rest = message.Timeout - host.TimeProvider.GetElapsedTime(message.Arrived);
+        var list = parts.CreatePartList(answer.Reply);
+        var remaining = message.Timeout - host.TimeProvider.GetElapsedTime(message.Arrived);
         try
         {
-            return await parts.SendAsync(message.Context.Sender, list, answer.Reply.Encoded, rest, token).ConfigureAwait(false) switch
+            return await parts.SendAsync(message.Context.Sender, list, answer.Reply.Encoded, remaining, token).ConfigureAwait(false) switch
             {
-                null => answer with { Reply = PartSender.EndOf(answer.Reply, list), Parts = list },
-                { Outcome: SendOutcome.TimedOut } late => late,
-                { } obstacle => Answer.Refused($"the reply of {answer.Reply.Size} bytes could not be delivered: {obstacle.Error}"),
+                null => answer with { Reply = PartSender.GetTail(answer.Reply, list), Parts = list },
+                { Outcome: SendOutcome.TimedOut } timedOut => timedOut,
+                { } failure => Answer.Refused($"the reply of {answer.Reply.Size} bytes could not be delivered: {failure.Error}"),
             };
         }
         catch (OperationCanceledException)
@@ -256,17 +256,17 @@ internal sealed class HandlerInvocation(
         }
     }
 
-    private Answer Handled(MessageContext context, in MessagePayload reply) =>
+    private Answer CreateHandledAnswer(MessageContext context, in MessagePayload reply) =>
         new(SendOutcome.Handled, Reply: context.Verb == MessageVerb.Request ? compression.CompressFor(host.View.Find(context.Sender.Id), reply) : default);
 
-    private async ValueTask<Answer> AnswerAsync(
+    private async ValueTask<Answer> AwaitAnswerAsync(
         MessageContext context, ValueTask<MessagePayload> running, Activity? activity, CancellationToken token)
     {
         try
         {
             var reply = await running.ConfigureAwait(false);
             MessageLimits.CheckPayload(reply, maxReply);
-            return Handled(context, reply);
+            return CreateHandledAnswer(context, reply);
         }
         catch (OperationCanceledException) when (context.Verb == MessageVerb.Request && token.IsCancellationRequested && !_stopped.IsCancellationRequested)
         {
@@ -280,7 +280,7 @@ internal sealed class HandlerInvocation(
         }
         catch (AnswerException e)
         {
-            GossipTracing.End(activity, e.Answer.Outcome, e.Answer.Error);
+            GossipTracing.SetOutcome(activity, e.Answer.Outcome, e.Answer.Error);
             return e.Answer;
         }
         catch (Exception e)

@@ -17,7 +17,7 @@ public sealed record HandlerOptions
     /// </summary>
     public MessageOrdering Ordering { get; init; } = MessageOrdering.None;
 
-    internal static HandlerOptions Checked(HandlerOptions? options)
+    internal static HandlerOptions Validate(HandlerOptions? options)
     {
         options ??= Default;
         ArgumentNullException.ThrowIfNull(options.Ordering, nameof(options));

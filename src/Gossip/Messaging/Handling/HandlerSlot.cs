@@ -5,17 +5,17 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMessage, ValueTask> run) : IThreadPoolWorkItem
 {
-    private static readonly AsyncLocal<HandlerSlot?> Running = new();
+    private static readonly AsyncLocal<HandlerSlot?> CurrentSlot = new();
 
     private InboundMessage[] _messages = new InboundMessage[1]; // grows in TryAssignBatch, which only ordered handlers need
     private ExecutionContext? _context; // a context in which Current is this slot; captured once, which saves an allocation per message
     private int _next; // the index of the next message
 
     /// <summary>The slot of the handler that the calling code belongs to; null outside of handlers.</summary>
-    public static HandlerSlot? Current => Running.Value;
+    public static HandlerSlot? Current => CurrentSlot.Value;
 
     /// <summary>The messages that the slot was last given. The dispatcher's lock guards all state of the slot, except the index of the next message.</summary>
-    public ReadOnlySpan<InboundMessage> Given => _messages.AsSpan(0, Count);
+    public ReadOnlySpan<InboundMessage> Messages => _messages.AsSpan(0, Count);
 
     public int Count { get; private set; }
 
@@ -23,7 +23,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     public bool HasBatch { get; private set; }
 
     /// <summary>Gives the slot one message.</summary>
-    public void Give(in InboundMessage message)
+    public void Assign(in InboundMessage message)
     {
         _messages[0] = message;
         (Count, HasBatch) = (1, false);
@@ -34,9 +34,9 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// Gives the slot a batch of messages with the same ordering key, which must run one at a time anyway. Returns false when no message is waiting at
     /// <paramref name="gate"/>.
     /// </summary>
-    public bool TryGiveBatch(HandlerGate gate)
+    public bool TryAssignBatch(HandlerGate gate)
     {
-        _messages = _messages.Length > 1 ? _messages : new InboundMessage[HandlerGate.LongestBatch];
+        _messages = _messages.Length > 1 ? _messages : new InboundMessage[HandlerGate.MaxBatchCount];
         Count = gate.TakeBatch(_messages);
         HasBatch = true;
         Volatile.Write(ref _next, 0);
@@ -51,7 +51,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     }
 
     /// <summary>Removes and returns the messages that have not started.</summary>
-    public InboundMessage[] TakeBack() => _messages[Math.Min(Interlocked.Exchange(ref _next, Count), Count)..Count];
+    public InboundMessage[] TakeUnstarted() => _messages[Math.Min(Interlocked.Exchange(ref _next, Count), Count)..Count];
 
     public void Start() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
@@ -59,7 +59,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         if (_context is null)
         {
-            Running.Value = this;
+            CurrentSlot.Value = this;
             _context = ExecutionContext.Capture();
         }
         else
@@ -67,7 +67,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
             ExecutionContext.Restore(_context);
         }
 
-        AnswerPath? owed = null;
+        AnswerPath? unflushed = null;
         do
         {
             while (TryTake(out var index))
@@ -75,23 +75,23 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
                 var running = Run(index);
                 if (!running.IsCompletedSuccessfully)
                 {
-                    owed?.Send(later: false);
-                    _ = GoOnAsync(running, index);
+                    unflushed?.Send(mayDefer: false);
+                    _ = ContinueAsync(running, index);
                     return;
                 }
 
-                Answer(index, ref owed);
+                SendAnswer(index, ref unflushed);
             }
         }
-        while (dispatcher.TryNext(this)); // once this returns false, another thread may be using the slot
-        owed?.Send(later: false);
+        while (dispatcher.TryAssignNext(this)); // once this returns false, another thread may be using the slot
+        unflushed?.Send(mayDefer: false);
     }
 
-    private async Task GoOnAsync(ValueTask running, int index)
+    private async Task ContinueAsync(ValueTask running, int index)
     {
-        await ContainAsync(running).ConfigureAwait(false);
-        AnswerPath? owed = null;
-        Answer(index, ref owed);
+        await AwaitHandlerAsync(running).ConfigureAwait(false);
+        AnswerPath? unflushed = null;
+        SendAnswer(index, ref unflushed);
         do
         {
             while (TryTake(out index))
@@ -99,15 +99,15 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
                 var next = Run(index);
                 if (!next.IsCompletedSuccessfully)
                 {
-                    owed?.Send(later: false);
-                    await ContainAsync(next).ConfigureAwait(false);
+                    unflushed?.Send(mayDefer: false);
+                    await AwaitHandlerAsync(next).ConfigureAwait(false);
                 }
 
-                Answer(index, ref owed);
+                SendAnswer(index, ref unflushed);
             }
         }
-        while (dispatcher.TryNext(this));
-        owed?.Send(later: false);
+        while (dispatcher.TryAssignNext(this));
+        unflushed?.Send(mayDefer: false);
     }
 
     private bool TryTake(out int index)
@@ -118,18 +118,18 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 
     /// <summary>
     /// Sends the acknowledgement or reply for a message. While other messages are waiting, answers to the same sender are briefly batched.
-    /// <paramref name="owed"/> tracks the sender whose answers may still be unsent.
+    /// <paramref name="unflushed"/> tracks the sender whose answers may still be unsent.
     /// </summary>
-    private void Answer(int index, ref AnswerPath? owed)
+    private void SendAnswer(int index, ref AnswerPath? unflushed)
     {
         var answers = _messages[index].Answers;
-        if (owed != answers)
+        if (unflushed != answers)
         {
-            owed?.Send(later: false);
+            unflushed?.Send(mayDefer: false);
         }
 
-        owed = answers;
-        answers?.Send(later: dispatcher.HasWaiting);
+        unflushed = answers;
+        answers?.Send(mayDefer: dispatcher.HasWaiting);
     }
 
     /// <summary>
@@ -148,7 +148,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
         }
     }
 
-    private async ValueTask ContainAsync(ValueTask running)
+    private async ValueTask AwaitHandlerAsync(ValueTask running)
     {
         dispatcher.Suspend();
         try

@@ -26,7 +26,7 @@ internal sealed class HandlerTable
     /// <exception cref="MessageTypeException">The type already has a handler of this kind (message or request).</exception>
     public IDisposable Add(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options, InlineHandler? inline = null)
     {
-        var entry = new HandlerEntry(handler, HandlerOptions.Checked(options)) { Inline = inline };
+        var entry = new HandlerEntry(handler, HandlerOptions.Validate(options)) { Inline = inline };
         return _handlers.TryAdd(Key(type, verb), entry)
             ? new Registration(this, new(Key(type, verb), entry))
             : throw new MessageTypeException(

@@ -19,7 +19,7 @@ public abstract class MessageOrdering
     public static MessageOrdering None { get; } = new Unordered();
 
     /// <summary>Handles the messages of each sender one after the other. A restarted node counts as another sender.</summary>
-    public static MessageOrdering BySender { get; } = new Senders();
+    public static MessageOrdering BySender { get; } = new SenderOrdering();
 
     /// <summary>
     /// Handles messages that have the same value in a header one after the other, regardless of their sender. Messages without the header are not ordered.
@@ -30,27 +30,27 @@ public abstract class MessageOrdering
     public static MessageOrdering ByHeader(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return new Header(name);
+        return new HeaderOrdering(name);
     }
 
     /// <summary>
-    /// Gets the key of a message, or null for an unordered message. <paramref name="sender"/> is optional: an already boxed copy of the sender, which saves an
+    /// Gets the key of a message, or null for an unordered message. <paramref name="boxedSender"/> is optional: an already boxed copy of the sender, which saves an
     /// allocation.
     /// </summary>
-    internal abstract object? KeyOf(MessageContext context, object? sender);
+    internal abstract object? KeyOf(MessageContext context, object? boxedSender);
 
     private sealed class Unordered : MessageOrdering
     {
-        internal override object? KeyOf(MessageContext context, object? sender) => null;
+        internal override object? KeyOf(MessageContext context, object? boxedSender) => null;
     }
 
-    private sealed class Senders : MessageOrdering
+    private sealed class SenderOrdering : MessageOrdering
     {
-        internal override object? KeyOf(MessageContext context, object? sender) => sender ?? context.Sender;
+        internal override object? KeyOf(MessageContext context, object? boxedSender) => boxedSender ?? context.Sender;
     }
 
-    private sealed class Header(string name) : MessageOrdering
+    private sealed class HeaderOrdering(string name) : MessageOrdering
     {
-        internal override object? KeyOf(MessageContext context, object? sender) => context.Headers.GetValueOrDefault(name);
+        internal override object? KeyOf(MessageContext context, object? boxedSender) => context.Headers.GetValueOrDefault(name);
     }
 }

@@ -9,13 +9,13 @@ internal sealed class OpenRequests
     private readonly Lock _gate = new();
     private readonly Dictionary<RequestKey, (CancellationTokenSource Source, TimeSpan Deadline)> _open = [];
     private readonly TimeProvider _time;
-    private readonly long _origin;
+    private readonly long _startTimestamp;
     private readonly ITimer _timer;
-    private TimeSpan _armed = TimeSpan.MaxValue;
+    private TimeSpan _timerDueAt = TimeSpan.MaxValue;
 
     public OpenRequests(TimeProvider time)
     {
-        (_time, _origin) = (time, time.GetTimestamp());
+        (_time, _startTimestamp) = (time, time.GetTimestamp());
         _timer = time.CreateTimer(static requests => ((OpenRequests)requests!).Expire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -27,7 +27,7 @@ internal sealed class OpenRequests
     public CancellationTokenSource Open(in RequestKey key, long arrived, TimeSpan timeout)
     {
         var source = new CancellationTokenSource();
-        var deadline = _time.GetElapsedTime(_origin, arrived) + timeout;
+        var deadline = _time.GetElapsedTime(_startTimestamp, arrived) + timeout;
         lock (_gate)
         {
             // A sender that has dropped its state for this node reuses sequence numbers.
@@ -74,7 +74,7 @@ internal sealed class OpenRequests
         lock (_gate)
         {
             CancelUntil(TimeSpan.MaxValue);
-            _armed = TimeSpan.MinValue; // no deadline is earlier, so the timer is never used again
+            _timerDueAt = TimeSpan.MinValue; // no deadline is earlier, so the timer is never used again
             _timer.Dispose();
         }
     }
@@ -83,10 +83,10 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            if (_armed != TimeSpan.MinValue)
+            if (_timerDueAt != TimeSpan.MinValue)
             {
-                _armed = TimeSpan.MaxValue;
-                Arm(CancelUntil(_time.GetElapsedTime(_origin)));
+                _timerDueAt = TimeSpan.MaxValue;
+                Arm(CancelUntil(_time.GetElapsedTime(_startTimestamp)));
             }
         }
     }
@@ -113,10 +113,10 @@ internal sealed class OpenRequests
 
     private void Arm(TimeSpan deadline)
     {
-        if (deadline < _armed)
+        if (deadline < _timerDueAt)
         {
-            _armed = deadline;
-            _timer.FireAfter(deadline - _time.GetElapsedTime(_origin));
+            _timerDueAt = deadline;
+            _timer.FireAfter(deadline - _time.GetElapsedTime(_startTimestamp));
         }
     }
 }

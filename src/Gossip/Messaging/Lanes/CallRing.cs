@@ -16,12 +16,12 @@ internal sealed class CallRing
 
     private const int InitialSize = 16;
 
-    private readonly Dictionary<ulong, PendingCall> _old = [];
+    private readonly Dictionary<ulong, PendingCall> _overflow = [];
     private Slot[] _slots = new Slot[InitialSize];
 
     public int Count { get; private set; }
 
-    public IEnumerable<PendingCall> All => _slots.Select(static slot => slot.Call).OfType<PendingCall>().Concat(_old.Values);
+    public IEnumerable<PendingCall> All => _slots.Select(static slot => slot.Call).OfType<PendingCall>().Concat(_overflow.Values);
 
     public void Add(PendingCall call)
     {
@@ -29,7 +29,7 @@ internal sealed class CallRing
         {
             if (Count < _slots.Length / 2)
             {
-                _old.Add(other.Number, other);
+                _overflow.Add(other.Number, other);
                 break;
             }
 
@@ -42,11 +42,11 @@ internal sealed class CallRing
 
     /// <summary>Finds the call whose first message has this number.</summary>
     public PendingCall? Find(ulong number) =>
-        _slots[Index(number)].Call is { } call && call.Number == number ? call : _old.Count > 0 && _old.TryGetValue(number, out var old) ? old : null;
+        _slots[Index(number)].Call is { } call && call.Number == number ? call : _overflow.Count > 0 && _overflow.TryGetValue(number, out var old) ? old : null;
 
     /// <summary>Records an answer to consecutive messages, and moves the calls that it completes to <paramref name="ended"/>.</summary>
     /// <returns>The number of messages for which this was the first answer.</returns>
-    public int Answer(ulong first, int count, List<PendingCall> ended)
+    public int RecordAnswer(ulong first, int count, List<PendingCall> ended)
     {
         var answered = 0;
         for (var offset = OffsetOfCall(first); offset < count;)
@@ -78,7 +78,7 @@ internal sealed class CallRing
             call = slot;
             slot = null;
         }
-        else if (_old.Count == 0 || !_old.Remove(number, out call))
+        else if (_overflow.Count == 0 || !_overflow.Remove(number, out call))
         {
             call = null;
             return false;
@@ -93,7 +93,7 @@ internal sealed class CallRing
     {
         PendingCall[] all = [.. All];
         Array.Clear(_slots);
-        _old.Clear();
+        _overflow.Clear();
         Count = 0;
         return all;
     }

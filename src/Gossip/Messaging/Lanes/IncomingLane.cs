@@ -7,16 +7,16 @@ internal enum LaneArrival
     Next,
 
     /// <summary>The packet carries no frame, only a header.</summary>
-    Nothing,
+    NoFrame,
 
     /// <summary>The frame was already received.</summary>
     Duplicate,
 
     /// <summary>An earlier frame is missing. This frame is discarded, and the sender will send it again.</summary>
-    Early,
+    OutOfOrder,
 
     /// <summary>The packet belongs to a lane that this node has forgotten, or that a newer lane has replaced.</summary>
-    Foreign,
+    UnknownLane,
 }
 
 /// <summary>
@@ -29,10 +29,10 @@ internal sealed class IncomingLane
     public ulong Id { get; private set; }
 
     /// <summary>The frame number up to which all frames have arrived.</summary>
-    public ulong Complete { get; private set; }
+    public ulong ReceivedUpTo { get; private set; }
 
     /// <summary>The highest stamp (transmission number) that arrived.</summary>
-    public ulong Seen { get; private set; }
+    public ulong HighestStamp { get; private set; }
 
     /// <summary>
     /// The number of reliable messages from this lane that this node has finished with, whatever their outcome. The sender uses it for flow control.
@@ -41,28 +41,28 @@ internal sealed class IncomingLane
 
     public LaneArrival Accept(in LaneHeader header)
     {
-        if (header.Lane < Id || (header.Lane > Id && header.IsKnown))
+        if (header.Lane < Id || (header.Lane > Id && header.IsEstablished))
         {
-            return LaneArrival.Foreign;
+            return LaneArrival.UnknownLane;
         }
 
         if (header.Lane > Id)
         {
-            (Id, Complete, Seen, Finished) = (header.Lane, 0, 0, 0);
+            (Id, ReceivedUpTo, HighestStamp, Finished) = (header.Lane, 0, 0, 0);
         }
 
-        Seen = Math.Max(Seen, header.Stamp);
+        HighestStamp = Math.Max(HighestStamp, header.Stamp);
         if (header.Number == 0)
         {
-            return LaneArrival.Nothing;
+            return LaneArrival.NoFrame;
         }
 
-        if (header.Number != Complete + 1)
+        if (header.Number != ReceivedUpTo + 1)
         {
-            return header.Number <= Complete ? LaneArrival.Duplicate : LaneArrival.Early;
+            return header.Number <= ReceivedUpTo ? LaneArrival.Duplicate : LaneArrival.OutOfOrder;
         }
 
-        Complete++;
+        ReceivedUpTo++;
         return LaneArrival.Next;
     }
 

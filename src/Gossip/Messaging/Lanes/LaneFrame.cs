@@ -67,24 +67,24 @@ internal sealed class LaneFrame(int size)
     public bool IsSending { get; set; }
 
     /// <summary>Whether no attempt reached the network, so that the other node cannot have received the frame.</summary>
-    public bool IsUnseen => !IsSending && Failures >= Attempts;
+    public bool IsKnownUndelivered => !IsSending && Failures >= Attempts;
 
     /// <summary>Whether the other node certainly did not handle this frame. Used after that node has refused a frame of this lane.</summary>
     /// <param name="firstRefused">The result of <see cref="OutgoingLane.FirstRefused"/>.</param>
-    public bool IsUnhandled(ulong firstRefused) => IsUnseen || Number >= firstRefused;
+    public bool IsKnownUnhandled(ulong firstRefused) => IsKnownUndelivered || Number >= firstRefused;
 
     /// <summary>Whether the frame was released, because it was acknowledged or dropped.</summary>
-    public bool IsOver { get; private set; }
+    public bool IsReleased { get; private set; }
 
     public Span<byte> Free => _buffer.AsSpan(End);
 
-    /// <summary>Commits the bytes that were written to <see cref="Free"/>. <paramref name="call"/> is null for an answer or a cancellation.</summary>
-    public void Add(int size, MessageMode? call)
+    /// <summary>Commits the bytes that were written to <see cref="Free"/>. <paramref name="mode"/> is null for an answer or a cancellation.</summary>
+    public void Add(int size, MessageMode? mode)
     {
         End += size;
-        Calls += call is null ? 0 : 1;
-        Messages += call == MessageMode.Reliable ? 1 : 0;
-        AnswerSize += call is null ? size : 0;
+        Calls += mode is null ? 0 : 1;
+        Messages += mode == MessageMode.Reliable ? 1 : 0;
+        AnswerSize += mode is null ? size : 0;
     }
 
     /// <summary>Puts the headers before the messages, and returns the whole packet.</summary>
@@ -98,14 +98,14 @@ internal sealed class LaneFrame(int size)
     /// <summary>
     /// Marks a request, or consecutive messages, as abandoned after a timeout or cancellation. They keep their sequence numbers, and the receiver skips them.
     /// </summary>
-    public void Skip(ulong call, int count = 1)
+    public void Skip(ulong callNumber, int count = 1)
     {
         var position = HeaderRoom;
-        for (var index = FirstCall; position < End && index < call + (ulong)count;)
+        for (var index = FirstCall; position < End && index < callNumber + (ulong)count;)
         {
             var reader = new WireReader(_buffer.AsSpan(position, End - position));
             _ = reader.Next();
-            if (reader.Field is (int)MessageKind.Envelope or (int)MessageKind.Skipped && index++ >= call)
+            if (reader.Field is (int)MessageKind.Envelope or (int)MessageKind.Skipped && index++ >= callNumber)
             {
                 _buffer[position] = SkippedKey; // a single-byte write, so a thread that is sending the frame sees either the old key or the new key
             }
@@ -122,23 +122,23 @@ internal sealed class LaneFrame(int size)
         if (!IsSending)
         {
             (Skipped, Messages, Calls, End, AnswerSize) = (Skipped + Messages, 0, 0, HeaderRoom, 0);
-            Return(HeaderRoom);
+            ReturnBuffer(HeaderRoom);
         }
     }
 
     /// <summary>Returns the buffer to the pool as soon as no thread is sending the frame.</summary>
     public void Release()
     {
-        IsOver = true;
+        IsReleased = true;
         if (!IsSending)
         {
-            Return(0);
+            ReturnBuffer(0);
         }
     }
 
-    private void Return(int keep)
+    private void ReturnBuffer(int newSize)
     {
         ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = keep == 0 ? [] : ArrayPool<byte>.Shared.Rent(keep);
+        _buffer = newSize == 0 ? [] : ArrayPool<byte>.Shared.Rent(newSize);
     }
 }

@@ -20,16 +20,16 @@ internal struct LaneHeader
     private const int FirstCallField = 7;
     private const int CreatedField = 8;
     private const int SkippedField = 9;
-    private const int IsKnownField = 10;
-    private const int AsksField = 11;
+    private const int IsEstablishedField = 10;
+    private const int IsAckRequestedField = 11;
 
     // Field 12 is unused, because a relay would read it as part of a DeliveryAddress.
     private const int AckedLaneField = 13;
     private const int AckedField = 14;
-    private const int SeenField = 15;
+    private const int HighestStampField = 15;
     private const int FinishedField = 16;
-    private const int RoomField = 17;
-    private const int IsLostField = 18;
+    private const int WindowField = 17;
+    private const int IsRefusalField = 18;
 
     private NodeId _target;
     private ulong _generation;
@@ -39,14 +39,14 @@ internal struct LaneHeader
     private ulong _firstCall;
     private ulong _created;
     private int _skipped;
-    private bool _isKnown;
-    private bool _asks;
+    private bool _isEstablished;
+    private bool _isAckRequested;
     private ulong _ackedLane;
     private ulong _acked;
-    private ulong _seen;
+    private ulong _highestStamp;
     private ulong _finished;
-    private int _room;
-    private bool _isLost;
+    private int _window;
+    private bool _isRefusal;
 
     /// <summary>The id and generation of the node that the packet is for.</summary>
     public NodeInstance Target
@@ -74,31 +74,31 @@ internal struct LaneHeader
     public int Skipped { readonly get => _skipped; set => _skipped = value; }
 
     /// <summary>Whether the receiver has acknowledged a frame of this lane before.</summary>
-    public bool IsKnown { readonly get => _isKnown; init => _isKnown = value; }
+    public bool IsEstablished { readonly get => _isEstablished; init => _isEstablished = value; }
 
     /// <summary>Whether the sender wants an acknowledgement at once.</summary>
-    public bool Asks { readonly get => _asks; init => _asks = value; }
+    public bool IsAckRequested { readonly get => _isAckRequested; init => _isAckRequested = value; }
 
     /// <summary>The number of the lane in the opposite direction, which this packet acknowledges. The properties below describe that lane.</summary>
     public ulong AckedLane { readonly get => _ackedLane; init => _ackedLane = value; }
 
-    /// <summary>The frame number up to which all frames have arrived. If <see cref="IsLost"/> is set, this is the number of the refused frame.</summary>
+    /// <summary>The frame number up to which all frames have arrived. If <see cref="IsRefusal"/> is set, this is the number of the refused frame.</summary>
     public ulong Acked { readonly get => _acked; init => _acked = value; }
 
     /// <summary>The highest stamp that arrived.</summary>
-    public ulong Seen { readonly get => _seen; init => _seen = value; }
+    public ulong HighestStamp { readonly get => _highestStamp; init => _highestStamp = value; }
 
     /// <summary>The number of reliable messages that the receiver has finished with, whatever their outcome.</summary>
     public ulong Finished { readonly get => _finished; init => _finished = value; }
 
     /// <summary>
     /// The flow-control window: the number of messages that the sender may send beyond <see cref="Finished"/>. A value of 0 means
-    /// <see cref="LanePeer.LeastRoom"/>.
+    /// <see cref="LanePeer.MinWindow"/>.
     /// </summary>
-    public int Room { readonly get => _room; init => _room = value; }
+    public int Window { readonly get => _window; init => _window = value; }
 
     /// <summary>Whether the packet's sender refuses <see cref="AckedLane"/>, because it has forgotten that lane or has restarted.</summary>
-    public bool IsLost { readonly get => _isLost; init => _isLost = value; }
+    public bool IsRefusal { readonly get => _isRefusal; init => _isRefusal = value; }
 
     public static bool TryRead(ReadOnlySpan<byte> source, out LaneHeader header)
     {
@@ -127,14 +127,14 @@ internal struct LaneHeader
         }
 
         writer.Number(SkippedField, _skipped);
-        writer.Flag(IsKnownField, _isKnown);
-        writer.Flag(AsksField, _asks);
+        writer.Flag(IsEstablishedField, _isEstablished);
+        writer.Flag(IsAckRequestedField, _isAckRequested);
         writer.Number(AckedLaneField, _ackedLane);
         writer.Number(AckedField, _acked);
-        writer.Number(SeenField, _seen);
+        writer.Number(HighestStampField, _highestStamp);
         writer.Number(FinishedField, _finished);
-        writer.Number(RoomField, _room);
-        writer.Flag(IsLostField, _isLost);
+        writer.Number(WindowField, _window);
+        writer.Flag(IsRefusalField, _isRefusal);
         writer.End(mark);
     }
 
@@ -166,11 +166,11 @@ internal struct LaneHeader
             case SkippedField:
                 reader.Read(ref _skipped);
                 break;
-            case IsKnownField:
-                reader.Read(ref _isKnown);
+            case IsEstablishedField:
+                reader.Read(ref _isEstablished);
                 break;
-            case AsksField:
-                reader.Read(ref _asks);
+            case IsAckRequestedField:
+                reader.Read(ref _isAckRequested);
                 break;
             case AckedLaneField:
                 reader.Read(ref _ackedLane);
@@ -178,17 +178,17 @@ internal struct LaneHeader
             case AckedField:
                 reader.Read(ref _acked);
                 break;
-            case SeenField:
-                reader.Read(ref _seen);
+            case HighestStampField:
+                reader.Read(ref _highestStamp);
                 break;
             case FinishedField:
                 reader.Read(ref _finished);
                 break;
-            case RoomField:
-                reader.Read(ref _room);
+            case WindowField:
+                reader.Read(ref _window);
                 break;
-            case IsLostField:
-                reader.Read(ref _isLost);
+            case IsRefusalField:
+                reader.Read(ref _isRefusal);
                 break;
             default:
                 break;

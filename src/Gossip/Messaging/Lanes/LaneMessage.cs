@@ -27,7 +27,7 @@ internal readonly struct LaneMessage
     public int SizeBound => MaxFraming + (Encoded.IsEmpty ? Envelope.BodySizeBound(_payload, headers: null) : Encoded.Length);
 
     /// <summary>Returns the message in encoded form, which stays valid after the caller reuses the payload's memory.</summary>
-    public LaneMessage Keep(DateTimeOffset created) =>
+    public LaneMessage ToEncoded(DateTimeOffset created) =>
         Encoded.IsEmpty ? new LaneMessage(Envelope.EncodeBody(_mode, _type, _payload, created, headers: null, _timeout)) : this;
 
     /// <summary>Writes the message, and returns its size.</summary>

@@ -7,58 +7,58 @@ namespace Gossip.Messaging;
 internal sealed partial class LanePeer
 {
     /// <summary>The number of received bytes after which an acknowledgement is sent without delay, so that a fast sender never waits.</summary>
-    private const int MaxUnacknowledged = 256 * 1024;
+    private const int MaxUnacknowledgedBytes = 256 * 1024;
 
     /// <summary>
     /// The size of unacknowledged answers, in bytes, at which new replies are dropped, as they would be on a full connection. The requests then time out.
     /// </summary>
-    private const long MaxKept = 64L << 20;
+    private const long MaxAnswerBytes = 64L << 20;
 
     /// <summary>
     /// The size of unacknowledged answers, in bytes, at which even answers without a payload are dropped. This limit is reached only when the other node
     /// acknowledges nothing.
     /// </summary>
-    private const long MaxKeptWithReceipts = MaxKept + (8L << 20);
+    private const long MaxAnswerBytesWithReceipts = MaxAnswerBytes + (8L << 20);
 
     /// <summary>The longest time for which answers are batched while their thread has more messages to handle.</summary>
-    private static readonly TimeSpan Gathering = TimeSpan.FromMicroseconds(100);
+    private static readonly TimeSpan AnswerBatchDelay = TimeSpan.FromMicroseconds(100);
 
-    private const int OwedBetweenLooks = 8; // while batching, the clock is read only once per this many answers
+    private const int AnswersPerClockRead = 8; // while batching, the clock is read only once per this many answers
 
-    private readonly Lock _arriving = new(); // serializes frames, which can arrive on two connections at the same time
+    private readonly Lock _receiveLock = new(); // serializes frames, which can arrive on two connections at the same time
     private readonly List<PendingCall> _answered = []; // the calls that the current answer completes; guarded by _receiveLock
-    private int _unacknowledged;
-    private int _owed; // the number of answers added since the last packet was sent
-    private TimeSpan _owedSince;
+    private int _unacknowledgedBytes;
+    private int _unsentAnswers; // the number of answers added since the last packet was sent
+    private TimeSpan _batchStartedAt;
 
     /// <summary>Handles a received packet. <paramref name="messages"/> is the part after the lane header.</summary>
     public void OnPacket(in LaneHeader header, in MessageOrigin origin, ReadOnlySpan<byte> messages)
     {
         Changes changes = default;
-        lock (_arriving)
+        lock (_receiveLock)
         {
-            if (Arrive(header, origin.Connection, messages.Length, ref changes) == LaneArrival.Next)
+            if (ProcessHeader(header, origin.Connection, messages.Length, ref changes) == LaneArrival.Next)
             {
-                Handle(header, origin, messages, ref changes);
+                ProcessFrame(header, origin, messages, ref changes);
             }
 
             lock (_gate)
             {
                 var now = _table.Now;
                 StartWaiting(now, ref changes);
-                _mustAnswer |= _owed > 0;
-                changes.Transmits |= TryBeginTransmitting(now);
-                changes.IsAlone = _calls.Count <= 1;
+                _mustAnswer |= _unsentAnswers > 0;
+                changes.ShouldTransmit |= TryBeginTransmitting(now);
+                changes.ShouldTransmitInline = _calls.Count <= 1;
             }
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     /// <summary>Blocks until the packet that is being handled, if any, is finished.</summary>
     public void WaitForReader()
     {
-        lock (_arriving)
+        lock (_receiveLock)
         {
             // Taking the lock is the wait: a reading thread holds it while it runs inline handlers.
         }
@@ -73,18 +73,18 @@ internal sealed partial class LanePeer
         Changes changes = default;
         lock (_gate)
         {
-            var first = _out.FirstRefused(refusal.AckedLane == _out.Id ? refusal.Acked : 0);
+            var firstRefused = _out.FirstRefused(refusal.AckedLane == _out.Id ? refusal.Acked : 0);
             foreach (var call in _calls.Clear())
             {
                 // A message counts as refused only if the previous generation certainly did not handle it. Any other message ends with SendOutcome.Left.
-                End(call, _out.Find(call.Number)?.IsUnhandled(first) == true ? Answer.Refused(Refusal.Generation) : Gone, ref changes);
+                End(call, _out.Find(call.Number)?.IsKnownUnhandled(firstRefused) == true ? Answer.Refused(Refusal.WrongGeneration) : MemberLeftAnswer, ref changes);
             }
 
-            EndAll(Gone, ref changes);
+            EndAll(MemberLeftAnswer, ref changes);
             BeginLane();
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     public override void AddHandled(ulong sequence)
@@ -92,10 +92,10 @@ internal sealed partial class LanePeer
         lock (_gate)
         {
             _in.Finish();
-            if (_out.AnswerBytes < MaxKeptWithReceipts)
+            if (_out.AnswerBytes < MaxAnswerBytesWithReceipts)
             {
                 _handled.Add(sequence);
-                _owed++;
+                _unsentAnswers++;
             }
         }
     }
@@ -110,17 +110,17 @@ internal sealed partial class LanePeer
             }
 
             // TimedOut is not sent, because the requester detects the timeout itself.
-            if (_closed is null && answer.Outcome != SendOutcome.TimedOut && _out.AnswerBytes < (answer.Reply.Size == 0 ? MaxKeptWithReceipts : MaxKept))
+            if (_closeReason is null && answer.Outcome != SendOutcome.TimedOut && _out.AnswerBytes < (answer.Reply.Size == 0 ? MaxAnswerBytesWithReceipts : MaxAnswerBytes))
             {
                 _out.Add(mode == MessageMode.Request ? MessageKind.Reply : MessageKind.Receipt, sequence, answer);
-                _owed++;
+                _unsentAnswers++;
             }
         }
     }
 
-    public override void Send(bool later)
+    public override void Send(bool mayDefer)
     {
-        if (Volatile.Read(ref _owed) is var owed && (owed == 0 || (later && _answerAt != TimeSpan.MaxValue && owed % OwedBetweenLooks != 1)))
+        if (Volatile.Read(ref _unsentAnswers) is var unsent && (unsent == 0 || (mayDefer && _answerAt != TimeSpan.MaxValue && unsent % AnswersPerClockRead != 1)))
         {
             return;
         }
@@ -128,16 +128,16 @@ internal sealed partial class LanePeer
         lock (_gate)
         {
             var now = _table.Now;
-            if (later && _answerAt == TimeSpan.MaxValue)
+            if (mayDefer && _answerAt == TimeSpan.MaxValue)
             {
                 // The timer is needed in case the next handler runs for a long time. It sends all batched answers, including those of other threads.
-                _owedSince = now;
-                _answerAt = now + Gathering;
+                _batchStartedAt = now;
+                _answerAt = now + AnswerBatchDelay;
                 Arm(_answerAt);
                 return;
             }
 
-            if (later && now - _owedSince < Gathering)
+            if (mayDefer && now - _batchStartedAt < AnswerBatchDelay)
             {
                 return;
             }
@@ -149,23 +149,23 @@ internal sealed partial class LanePeer
             }
         }
 
-        Transmit(later);
+        Transmit(mayDefer);
     }
 
-    private LaneArrival Arrive(in LaneHeader header, ITransportConnection? connection, int size, ref Changes changes)
+    private LaneArrival ProcessHeader(in LaneHeader header, ITransportConnection? connection, int size, ref Changes changes)
     {
         lock (_gate)
         {
-            if (_closed is not null)
+            if (_closeReason is not null)
             {
-                return LaneArrival.Nothing;
+                return LaneArrival.NoFrame;
             }
 
             var now = _table.Now;
-            _usedAt = now;
-            _arrival = connection;
-            _path = _path is RelayedConnection && connection is not RelayedConnection ? null : _path; // a direct connection works, so stop relaying
-            _asks = 0;
+            _lastUsedAt = now;
+            _inboundConnection = connection;
+            _connection = _connection is RelayedConnection && connection is not RelayedConnection ? null : _connection; // a direct connection works, so stop relaying
+            _ackRequests = 0;
             if (_failures > 0)
             {
                 (_failures, _resumeAt) = (0, default); // a packet arrived, so the connection works again
@@ -177,10 +177,10 @@ internal sealed partial class LanePeer
             }
 
             var arrival = _in.Accept(header);
-            if (arrival == LaneArrival.Foreign)
+            if (arrival == LaneArrival.UnknownLane)
             {
-                (_forgotten, _refused) = header.Lane > _in.Id ? (header.Lane, header.Number) : (0, 0);
-                _mustAcknowledge |= _forgotten != 0;
+                (_forgottenLane, _refusedFrame) = header.Lane > _in.Id ? (header.Lane, header.Number) : (0, 0);
+                _mustAcknowledge |= _forgottenLane != 0;
                 return arrival;
             }
 
@@ -189,8 +189,8 @@ internal sealed partial class LanePeer
                 _table.Counters.CountDuplicate();
             }
 
-            _unacknowledged += size + LaneFrame.Overhead;
-            _mustAcknowledge |= header.Asks || arrival is LaneArrival.Duplicate or LaneArrival.Early || _unacknowledged >= MaxUnacknowledged;
+            _unacknowledgedBytes += size + LaneFrame.Overhead;
+            _mustAcknowledge |= header.IsAckRequested || arrival is LaneArrival.Duplicate or LaneArrival.OutOfOrder || _unacknowledgedBytes >= MaxUnacknowledgedBytes;
             if (arrival == LaneArrival.Next && _acknowledgeAt == TimeSpan.MaxValue)
             {
                 _acknowledgeAt = now + AcknowledgementDelay;
@@ -203,39 +203,39 @@ internal sealed partial class LanePeer
 
     private void OnAcknowledged(LaneHeader header, TimeSpan now, ref Changes changes)
     {
-        if (header.IsLost)
+        if (header.IsRefusal)
         {
-            var first = _out.FirstRefused(header.Acked);
-            foreach (var call in _calls.All.Where(call => _out.Find(call.Number)?.IsUnhandled(first) != true).ToArray())
+            var firstRefused = _out.FirstRefused(header.Acked);
+            foreach (var call in _calls.All.Where(call => _out.Find(call.Number)?.IsKnownUnhandled(firstRefused) != true).ToArray())
             {
                 _calls.TryRemove(call.Number, out _);
-                End(call, Gone, ref changes);
+                End(call, MemberLeftAnswer, ref changes);
             }
 
             (_sentMessages, _finishedMessages) = ((ulong)_out.Restart(_table.NextLane(), header.Acked), 0);
             return;
         }
 
-        if (_out.OnAcknowledged(header.Acked, header.Seen, out var isMissing))
+        if (_out.OnAcknowledged(header.Acked, header.HighestStamp, out var isFrameLost))
         {
             _failures = _losses = 0;
             _resumeAt = default;
         }
-        else if (isMissing && _losses++ > 0)
+        else if (isFrameLost && _losses++ > 0)
         {
             _resumeAt = now + RetrySchedule.AfterFailure(_losses); // back off: frames are being reordered, or many are lost
             Arm(_resumeAt);
         }
 
         _finishedMessages = Math.Clamp(header.Finished, _finishedMessages, _sentMessages);
-        _room = Math.Max(header.Room, LeastRoom);
-        _askAt = _out.HasUnderWay || !HasRoom ? now + RetrySchedule.AfterSilence(1) : TimeSpan.MaxValue;
-        Arm(_askAt);
+        _window = Math.Max(header.Window, MinWindow);
+        _requestAckAt = _out.HasFramesInFlight || !HasWindowSpace ? now + RetrySchedule.AfterNoAnswer(1) : TimeSpan.MaxValue;
+        Arm(_requestAckAt);
     }
 
-    private void Handle(in LaneHeader header, in MessageOrigin origin, ReadOnlySpan<byte> messages, ref Changes changes)
+    private void ProcessFrame(in LaneHeader header, in MessageOrigin origin, ReadOnlySpan<byte> messages, ref Changes changes)
     {
-        var call = header.FirstCall;
+        var callNumber = header.FirstCall;
         var skipped = (ulong)header.Skipped;
         var reader = new WireReader(messages);
         while (reader.Next())
@@ -243,9 +243,9 @@ internal sealed partial class LanePeer
             switch ((MessageKind)reader.Field)
             {
                 case MessageKind.Envelope:
-                    if (Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, call, header.Created, out var envelope))
+                    if (Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber, header.Created, out var envelope))
                     {
-                        _ = (!_table.Intake.IsStopping && _table.Intake.TryRunInline(origin, envelope)) || _table.Intake.TryAccept(origin, envelope, Key);
+                        _ = (!_table.Intake.IsStopping && _table.Intake.TryRunInline(origin, envelope)) || _table.Intake.TryAccept(origin, envelope, OrderingKey);
                     }
                     else
                     {
@@ -253,11 +253,11 @@ internal sealed partial class LanePeer
                         _table.Intake.OnMalformed(MessageKind.Envelope, Instance);
                     }
 
-                    call++;
+                    callNumber++;
                     break;
                 case MessageKind.Skipped:
-                    skipped += Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, call, header.Created, out var given) && given.Mode == MessageMode.Reliable ? 1UL : 0;
-                    call++;
+                    skipped += Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber, header.Created, out var skippedEnvelope) && skippedEnvelope.Mode == MessageMode.Reliable ? 1UL : 0;
+                    callNumber++;
                     break;
                 case MessageKind.Receipt or MessageKind.Reply:
                     if (AnswerFields.TryRead(reader.Bytes, out var fields))
@@ -301,7 +301,7 @@ internal sealed partial class LanePeer
                 }
             }
 
-            changes.Places += request.Unanswered;
+            changes.FreedSlots += request.Unanswered;
             changes.Add(request, _table.Intake.ToAnswer(kind, fields, Instance));
             return;
         }
@@ -309,7 +309,7 @@ internal sealed partial class LanePeer
         var answer = _table.Intake.ToAnswer(kind, fields, Instance);
         lock (_gate)
         {
-            changes.Places += _calls.Answer(first, fields.Count, _answered);
+            changes.FreedSlots += _calls.RecordAnswer(first, fields.Count, _answered);
         }
 
         foreach (var call in _answered)

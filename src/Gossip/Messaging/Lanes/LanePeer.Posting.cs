@@ -8,7 +8,7 @@ namespace Gossip.Messaging;
 internal sealed partial class LanePeer
 {
     /// <summary>The size of unsent and unacknowledged frames, in bytes, at which posted messages are refused.</summary>
-    private const long MaxPosted = 64L << 20;
+    private const long MaxPostedBytes = 64L << 20;
 
     /// <summary>The largest difference between the deadlines of messages that share a call.</summary>
     private const long SharedDeadlineTicks = TimeSpan.TicksPerMillisecond;
@@ -27,32 +27,32 @@ internal sealed partial class LanePeer
         }
     }
 
-    private bool MayPost => _closed is null && _waiting.Count == 0 && HasRoom && _out.Bytes < MaxPosted;
+    private bool MayPost => _closeReason is null && _waiting.Count == 0 && HasWindowSpace && _out.Bytes < MaxPostedBytes;
 
     /// <summary>Sends a message. Returns false when it would have to wait.</summary>
     public bool TryPost(in LaneMessage message, TimeSpan timeout)
     {
-        bool transmits, isOverdue;
+        bool shouldTransmit, shouldTakeOver;
         lock (_gate)
         {
-            if (!MayPost || !_table.TryTakePlace())
+            if (!MayPost || !_table.TryAcquireSlot())
             {
                 return false;
             }
 
-            var now = _usedAt = _table.Now;
+            var now = _lastUsedAt = _table.Now;
             AddPosted(_out.Add(message, MessageMode.Reliable, now, _table.Clock), now + timeout, timeout);
             _sentMessages++;
             _table.Counters.CountSent();
-            Hurry();
-            transmits = TryBeginTransmitting(now);
-            isOverdue = _out.HasBacklog && TryTakeDeferred();
+            ShortenBackoff();
+            shouldTransmit = TryBeginTransmitting(now);
+            shouldTakeOver = _out.HasBacklog && TryTakeDeferred();
         }
 
         // A pool thread transmits, so that the next messages can share the frame. If a backlog builds up before it runs, this thread takes over.
-        if (transmits || isOverdue)
+        if (shouldTransmit || shouldTakeOver)
         {
-            Transmit(later: !isOverdue);
+            Transmit(defer: !shouldTakeOver);
         }
 
         return true;
@@ -68,9 +68,9 @@ internal sealed partial class LanePeer
             return;
         }
 
-        var call = TakeUnused().For(timeout, endsEarly: false, isPosted: true);
+        var call = RentSend().Initialize(timeout, failsFast: false, isPosted: true);
         (call.Number, call.Deadline, _lastPosted) = (number, deadline, number);
         _calls.Add(call);
-        Watch(call);
+        ScheduleTimeout(call);
     }
 }

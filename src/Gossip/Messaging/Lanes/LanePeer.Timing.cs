@@ -9,11 +9,11 @@ internal sealed partial class LanePeer
     /// </summary>
     private static readonly TimeSpan AcknowledgementDelay = TimeSpan.FromMilliseconds(200);
 
-    private TimeSpan _armed = TimeSpan.MaxValue;
-    private TimeSpan _deadline = TimeSpan.MaxValue; // no message or request times out before this time
+    private TimeSpan _timerDueAt = TimeSpan.MaxValue;
+    private TimeSpan _earliestDeadline = TimeSpan.MaxValue; // no message or request times out before this time
     private TimeSpan _acknowledgeAt = TimeSpan.MaxValue;
     private TimeSpan _answerAt = TimeSpan.MaxValue;
-    private TimeSpan _askAt = TimeSpan.MaxValue; // when to ask a silent node for an acknowledgement
+    private TimeSpan _requestAckAt = TimeSpan.MaxValue; // when to ask a silent node for an acknowledgement
     private TimeSpan _resumeAt; // when sending resumes after a failure or repeated losses
 
     private void OnTimer()
@@ -21,14 +21,14 @@ internal sealed partial class LanePeer
         Changes changes = default;
         lock (_gate)
         {
-            if (_closed is not null)
+            if (_closeReason is not null)
             {
                 return;
             }
 
             var now = _table.Now;
-            _armed = TimeSpan.MaxValue;
-            if (now >= _deadline)
+            _timerDueAt = TimeSpan.MaxValue;
+            if (now >= _earliestDeadline)
             {
                 Expire(now, ref changes);
             }
@@ -46,42 +46,42 @@ internal sealed partial class LanePeer
             if (_calls.Count == 0 && _waiting.Count == 0 && !_out.HasAnswers)
             {
                 _out.Clear(); // no sender waits for the remaining messages
-                _askAt = HasRoom ? TimeSpan.MaxValue : _askAt;
+                _requestAckAt = HasWindowSpace ? TimeSpan.MaxValue : _requestAckAt;
             }
 
-            if (now >= _askAt)
+            if (now >= _requestAckAt)
             {
-                Ask(now);
+                RequestAck(now);
             }
 
             StartWaiting(now, ref changes);
-            changes.Transmits |= TryBeginTransmitting(now);
-            changes.IsAlone = true;
-            Arm(_deadline);
+            changes.ShouldTransmit |= TryBeginTransmitting(now);
+            changes.ShouldTransmitInline = true;
+            Arm(_earliestDeadline);
             Arm(_acknowledgeAt);
             Arm(_answerAt);
-            Arm(_askAt);
+            Arm(_requestAckAt);
             Arm(_out.HasUnsent && _resumeAt > now ? _resumeAt : TimeSpan.MaxValue);
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     /// <summary>Arms the timer, so that a message or request times out at its deadline.</summary>
-    private void Watch(PendingCall call)
+    private void ScheduleTimeout(PendingCall call)
     {
-        if (call.Deadline < _deadline)
+        if (call.Deadline < _earliestDeadline)
         {
-            _deadline = call.Deadline;
-            Arm(_deadline);
+            _earliestDeadline = call.Deadline;
+            Arm(_earliestDeadline);
         }
     }
 
     private void Arm(TimeSpan due)
     {
-        if (due < _armed)
+        if (due < _timerDueAt)
         {
-            _armed = due;
+            _timerDueAt = due;
             _timer.FireAfter(due - _table.Now);
         }
     }
@@ -97,36 +97,36 @@ internal sealed partial class LanePeer
             _calls.TryRemove(call.Number, out _);
             var frame = _out.Find(call.Number);
             frame?.Skip(call.Number, call.Length);
-            End(call, frame is { IsUnseen: true } && (frame.Attempts > 0 || _failures > 0)
+            End(call, frame is { IsKnownUndelivered: true } && (frame.Attempts > 0 || _failures > 0)
                 ? new Answer(SendOutcome.Unreachable, $"no connection within {call.Timeout}")
                 : new Answer(SendOutcome.TimedOut, $"no answer within {call.Timeout}"), ref changes);
         }
 
         foreach (var waiting in _waiting.Where(waiting => waiting.Call.Deadline <= now).ToArray())
         {
-            End(waiting.Call, new Answer(SendOutcome.TimedOut, waiting.HasPlace ? $"no answer within {waiting.Call.Timeout}" : $"{Refusal.TooManyPending}; timed out after {waiting.Call.Timeout}"), ref changes);
+            End(waiting.Call, new Answer(SendOutcome.TimedOut, waiting.HasSlot ? $"no answer within {waiting.Call.Timeout}" : $"{Refusal.TooManyPending}; timed out after {waiting.Call.Timeout}"), ref changes);
         }
 
-        _deadline = _calls.All.Concat(_waiting.Select(static waiting => waiting.Call)).Select(static call => call.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        _earliestDeadline = _calls.All.Concat(_waiting.Select(static waiting => waiting.Call)).Select(static call => call.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
     }
 
     /// <summary>
     /// Asks the other node which frames it has received. Asking is cheaper than sending everything again, and a silent node is usually just slow.
     /// </summary>
-    private void Ask(TimeSpan now)
+    private void RequestAck(TimeSpan now)
     {
-        if (!_out.HasUnderWay && HasRoom)
+        if (!_out.HasFramesInFlight && HasWindowSpace)
         {
-            _askAt = TimeSpan.MaxValue;
+            _requestAckAt = TimeSpan.MaxValue;
             return;
         }
 
-        _mustAsk = true;
-        _askAt = now + RetrySchedule.AfterSilence(++_asks + 1);
+        _mustRequestAck = true;
+        _requestAckAt = now + RetrySchedule.AfterNoAnswer(++_ackRequests + 1);
         _table.Counters.CountRetry();
-        if (_asks >= MaxAsks)
+        if (_ackRequests >= MaxAckRequests)
         {
-            _path = _arrival = null; // the connection may be dead, so try another one
+            _connection = _inboundConnection = null; // the connection may be dead, so try another one
         }
     }
 }

@@ -12,10 +12,10 @@ namespace Gossip.Messaging;
 internal sealed partial class LanePeer
 {
     /// <summary>The largest number of frames that share a system call.</summary>
-    private const int FramesTogether = 16;
+    private const int MaxFramesPerWrite = 16;
 
     /// <summary>The number of unanswered requests for an acknowledgement after which another connection is tried.</summary>
-    private const int MaxAsks = 3;
+    private const int MaxAckRequests = 3;
 
     /// <summary>
     /// The number of consecutive failed transmissions after which unacknowledged answers are dropped. That many failures take about a minute.
@@ -23,25 +23,25 @@ internal sealed partial class LanePeer
     private const int MaxFailures = 32;
 
     /// <summary>The interval at which a direct connection is tried while packets go through a relay.</summary>
-    private static readonly TimeSpan DirectPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DirectProbeInterval = TimeSpan.FromSeconds(10);
 
     private readonly byte[] _headers = new byte[LaneFrame.HeaderRoom]; // used only by the thread that transmits
-    private ITransportConnection? _path; // used for as long as it works, because packets on different connections can be reordered
-    private ITransportConnection? _arrival; // the connection on which the other node's latest packet arrived
-    private ITransportConnection? _heldOn;
-    private NodeEndpoint _heldFor;
+    private ITransportConnection? _connection; // used for as long as it works, because packets on different connections can be reordered
+    private ITransportConnection? _inboundConnection; // the connection on which the other node's latest packet arrived
+    private ITransportConnection? _connectionToFlush;
+    private NodeEndpoint _endpointToFlush;
     private bool _isTransmitting;
     private bool _isDeferred; // the transmission is waiting for a pool thread
     private bool _mustAcknowledge;
     private bool _mustAnswer;
-    private bool _mustAsk;
-    private ulong _forgotten; // the number of an incoming lane that this node has forgotten and must refuse, or 0
-    private ulong _refused; // the number of the refused frame of that forgotten lane
+    private bool _mustRequestAck;
+    private ulong _forgottenLane; // the number of an incoming lane that this node has forgotten and must refuse, or 0
+    private ulong _refusedFrame; // the number of the refused frame of that forgotten lane
     private int _failures; // consecutive failed transmissions
     private int _losses; // detected frame losses since the other node last acknowledged a new frame
     private TimeSpan _failedAt;
-    private TimeSpan _directAt;
-    private int _asks; // unanswered requests for an acknowledgement
+    private TimeSpan _directProbeAt;
+    private int _ackRequests; // unanswered requests for an acknowledgement
 
     void IThreadPoolWorkItem.Execute()
     {
@@ -65,7 +65,7 @@ internal sealed partial class LanePeer
             OnFailure(stamp, ref changes);
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     /// <summary>Handles a closed connection, on which packets in flight may have been lost.</summary>
@@ -74,23 +74,23 @@ internal sealed partial class LanePeer
         Changes changes = default;
         lock (_gate)
         {
-            if (_closed is null && (_path == connection || _arrival == connection))
+            if (_closeReason is null && (_connection == connection || _inboundConnection == connection))
             {
-                _path = _arrival = null;
-                _mustAsk = _out.HasUnderWay;
-                changes.Transmits |= TryBeginTransmitting(_table.Now);
+                _connection = _inboundConnection = null;
+                _mustRequestAck = _out.HasFramesInFlight;
+                changes.ShouldTransmit |= TryBeginTransmitting(_table.Now);
             }
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     /// <summary>Resends the answers that the other node has not acknowledged.</summary>
-    public void RepeatAnswers()
+    public void ResendAnswers()
     {
         lock (_gate)
         {
-            if (_out.HasUnderWay && _out.HasAnswers)
+            if (_out.HasFramesInFlight && _out.HasAnswers)
             {
                 _out.Rewind();
             }
@@ -109,24 +109,24 @@ internal sealed partial class LanePeer
 
     private void OnFailure(ulong stamp, ref Changes changes)
     {
-        if (_closed is null && _out.OnFailure(stamp))
+        if (_closeReason is null && _out.OnFailure(stamp))
         {
             _failedAt = _table.Now;
             _resumeAt = _failedAt + RetrySchedule.AfterFailure(++_failures);
             Arm(_resumeAt);
-            _path = _path is RelayedConnection ? null : _path; // the relay cannot reach the target
+            _connection = _connection is RelayedConnection ? null : _connection; // the relay cannot reach the target
             if (_failures >= MaxFailures && _calls.Count == 0 && _waiting.Count == 0)
             {
                 BeginLane(); // only answers are left, and the other node stays unreachable
             }
         }
 
-        if (_failures < VainAttempts)
+        if (_failures < FailFastAttempts)
         {
             return;
         }
 
-        foreach (var call in _calls.All.Where(call => call.EndsEarly && _out.Find(call.Number) is { IsUnseen: true }).ToArray())
+        foreach (var call in _calls.All.Where(call => call.FailsFast && _out.Find(call.Number) is { IsKnownUndelivered: true }).ToArray())
         {
             _out.Find(call.Number)!.Skip(call.Number);
             _calls.TryRemove(call.Number, out _);
@@ -135,12 +135,12 @@ internal sealed partial class LanePeer
     }
 
     /// <summary>Shortens the backoff after failures when a new message is added, because the message's timeout may be shorter than the backoff.</summary>
-    private void Hurry()
+    private void ShortenBackoff()
     {
-        if (_failures > 1 && _failedAt + RetrySchedule.AfterFailure(1) is var soon && soon < _resumeAt)
+        if (_failures > 1 && _failedAt + RetrySchedule.AfterFailure(1) is var retryAt && retryAt < _resumeAt)
         {
-            _resumeAt = soon;
-            Arm(soon);
+            _resumeAt = retryAt;
+            Arm(retryAt);
         }
     }
 
@@ -153,16 +153,16 @@ internal sealed partial class LanePeer
         }
 
         _isTransmitting = true;
-        _table.Answering.Begin();
+        _table.BackgroundWork.Begin();
         return true;
     }
 
     private bool HasWork(TimeSpan now) =>
-        _closed is null && (_mustAcknowledge || _mustAsk || (_mustAnswer && !_handled.IsEmpty) || (now >= _resumeAt && _out.HasNext));
+        _closeReason is null && (_mustAcknowledge || _mustRequestAck || (_mustAnswer && !_handled.IsEmpty) || (now >= _resumeAt && _out.HasNext));
 
-    private void Transmit(bool later)
+    private void Transmit(bool defer)
     {
-        if (later || TransmitOnce())
+        if (defer || TransmitOnce())
         {
             Volatile.Write(ref _isDeferred, true);
             _table.Host.Defer(this);
@@ -172,17 +172,17 @@ internal sealed partial class LanePeer
     /// <summary>Takes over a transmission that is waiting for a pool thread. Only one caller succeeds.</summary>
     private bool TryTakeDeferred() => Volatile.Read(ref _isDeferred) && Interlocked.Exchange(ref _isDeferred, false);
 
-    /// <summary>Sends up to <see cref="FramesTogether"/> packets. Returns true when there is more to send.</summary>
+    /// <summary>Sends up to <see cref="MaxFramesPerWrite"/> packets. Returns true when there is more to send.</summary>
     private bool TransmitOnce()
     {
         Changes changes = default;
-        for (var count = 0; count < FramesTogether && TryTake(out var packet, out var frame, out var stamp); count++)
+        for (var count = 0; count < MaxFramesPerWrite && TryTakePacket(out var packet, out var frame, out var stamp); count++)
         {
-            var isHeld = false;
+            var isQueued = false;
             try
             {
-                isHeld = TryHold(packet.Span);
-                ProbeDirectWay();
+                isQueued = TryQueue(packet.Span);
+                ProbeDirectPath();
             }
             catch (Exception error)
             {
@@ -196,7 +196,7 @@ internal sealed partial class LanePeer
                     OutgoingLane.EndSending(frame);
                 }
 
-                if (!isHeld)
+                if (!isQueued)
                 {
                     OnFailure(stamp, ref changes);
                 }
@@ -212,28 +212,28 @@ internal sealed partial class LanePeer
 
         if (!hasMore)
         {
-            _table.Answering.End();
+            _table.BackgroundWork.End();
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
         return hasMore;
     }
 
     /// <summary>Takes the next packet.</summary>
-    private bool TryTake(out ReadOnlyMemory<byte> packet, out LaneFrame? frame, out ulong stamp)
+    private bool TryTakePacket(out ReadOnlyMemory<byte> packet, out LaneFrame? frame, out ulong stamp)
     {
         lock (_gate)
         {
             var now = _table.Now;
             (packet, frame, stamp) = (default, null, 0);
-            if (_closed is not null)
+            if (_closeReason is not null)
             {
                 return false;
             }
 
-            AddHandled();
+            AddReceipts();
             frame = now >= _resumeAt ? _out.Next() : null;
-            if (frame is null && !_mustAcknowledge && !_mustAsk)
+            if (frame is null && !_mustAcknowledge && !_mustRequestAck)
             {
                 return false;
             }
@@ -246,11 +246,11 @@ internal sealed partial class LanePeer
                 _table.Counters.CountRetry();
             }
 
-            (_mustAcknowledge, _mustAsk, _forgotten, _unacknowledged, _acknowledgeAt) = (false, false, 0, 0, TimeSpan.MaxValue);
-            if (frame is not null && _askAt == TimeSpan.MaxValue)
+            (_mustAcknowledge, _mustRequestAck, _forgottenLane, _unacknowledgedBytes, _acknowledgeAt) = (false, false, 0, 0, TimeSpan.MaxValue);
+            if (frame is not null && _requestAckAt == TimeSpan.MaxValue)
             {
-                _askAt = now + RetrySchedule.AfterSilence(1);
-                Arm(_askAt);
+                _requestAckAt = now + RetrySchedule.AfterNoAnswer(1);
+                Arm(_requestAckAt);
             }
 
             return true;
@@ -270,20 +270,20 @@ internal sealed partial class LanePeer
             FirstCall = frame?.FirstCall ?? 0,
             Created = frame?.Created ?? 0,
             Skipped = frame?.Skipped ?? 0,
-            IsKnown = _out.IsKnown,
-            Asks = _mustAsk || stamp == 0,
-            AckedLane = _forgotten == 0 ? _in.Id : _forgotten,
-            Acked = _forgotten == 0 ? _in.Complete : _refused,
-            Seen = _forgotten == 0 ? _in.Seen : 0,
-            Finished = _forgotten == 0 ? _in.Finished : 0,
-            Room = _table.Room > LeastRoom ? _table.Room : 0,
-            IsLost = _forgotten != 0,
+            IsEstablished = _out.IsEstablished,
+            IsAckRequested = _mustRequestAck || stamp == 0,
+            AckedLane = _forgottenLane == 0 ? _in.Id : _forgottenLane,
+            Acked = _forgottenLane == 0 ? _in.ReceivedUpTo : _refusedFrame,
+            HighestStamp = _forgottenLane == 0 ? _in.HighestStamp : 0,
+            Finished = _forgottenLane == 0 ? _in.Finished : 0,
+            Window = _table.Window > MinWindow ? _table.Window : 0,
+            IsRefusal = _forgottenLane != 0,
         }.Write(ref writer);
         return PacketHeader.Size + writer.Position;
     }
 
     /// <summary>Adds receipts for the handled messages to a frame. One receipt covers a range of consecutive messages.</summary>
-    private void AddHandled()
+    private void AddReceipts()
     {
         foreach (var (first, count) in _handled.Merge())
         {
@@ -291,88 +291,88 @@ internal sealed partial class LanePeer
         }
 
         _handled.Clear();
-        (_mustAnswer, _answerAt, _owed) = (false, TimeSpan.MaxValue, 0);
+        (_mustAnswer, _answerAt, _unsentAnswers) = (false, TimeSpan.MaxValue, 0);
     }
 
     /// <summary>
     /// Queues a packet on the current connection to the other node. If there is no connection, the transport dials the node, or another member relays the
     /// packet.
     /// </summary>
-    private bool TryHold(ReadOnlySpan<byte> packet)
+    private bool TryQueue(ReadOnlySpan<byte> packet)
     {
-        if (_path is { } path && TryHold(path, packet))
+        if (_connection is { } current && TryQueue(current, packet))
         {
             return true;
         }
 
-        if (_arrival is { } arrival && arrival != _path && TryHold(arrival, packet))
+        if (_inboundConnection is { } inbound && inbound != _connection && TryQueue(inbound, packet))
         {
-            _path = arrival;
+            _connection = inbound;
             return true;
         }
 
-        _path = _arrival = null;
-        return TryHoldForMember(packet) ?? _table.Host.Clients.TrySend(Instance, packet);
+        _connection = _inboundConnection = null;
+        return TryQueueForMember(packet) ?? _table.Host.Clients.TrySend(Instance, packet);
     }
 
-    private bool TryHold(ITransportConnection connection, ReadOnlySpan<byte> packet)
+    private bool TryQueue(ITransportConnection connection, ReadOnlySpan<byte> packet)
     {
-        if (_heldOn != connection)
+        if (_connectionToFlush != connection)
         {
             Flush();
-            _heldOn = connection;
+            _connectionToFlush = connection;
         }
 
-        return connection.TryHold(packet);
+        return connection.TrySendWithoutFlush(packet);
     }
 
     /// <summary>
     /// Asks the other node for an acknowledgement over a direct connection, while packets go through a relay. A response shows that the direct path works
     /// again. The probe has no frame and no stamp (transmission number), so its failure has no effect.
     /// </summary>
-    private void ProbeDirectWay()
+    private void ProbeDirectPath()
     {
         int size;
         lock (_gate)
         {
             var now = _table.Now;
-            if (_path is not RelayedConnection || now < _directAt)
+            if (_connection is not RelayedConnection || now < _directProbeAt)
             {
                 return;
             }
 
-            _directAt = now + DirectPeriod;
+            _directProbeAt = now + DirectProbeInterval;
             size = WriteHeaders(frame: null, stamp: 0);
         }
 
-        _ = TryHoldForMember(_headers.AsSpan(0, size));
+        _ = TryQueueForMember(_headers.AsSpan(0, size));
     }
 
     /// <summary>Queues a packet for the member's endpoint. Returns null when the other node is not in the cluster view.</summary>
-    private bool? TryHoldForMember(ReadOnlySpan<byte> packet)
+    private bool? TryQueueForMember(ReadOnlySpan<byte> packet)
     {
         if (_table.Host.View.Find(Instance.Id) is not { } member)
         {
             return null;
         }
 
-        _heldFor = member.Endpoint;
-        return member.Instance == Instance && _table.Host.Transport.TryHoldFrame(_heldFor, packet);
+        _endpointToFlush = member.Endpoint;
+        return member.Instance == Instance && _table.Host.Transport.TrySendFrameWithoutFlush(_endpointToFlush, packet);
     }
 
     /// <summary>Writes the queued packets to the network.</summary>
     private void Flush()
     {
-        if (_heldOn is { } connection)
+        if (_connectionToFlush is { } connection)
         {
-            _heldOn = null;
+            _connectionToFlush = null;
             connection.Flush();
         }
 
-        if (!_heldFor.IsNone)
+        if (!_endpointToFlush.IsNone)
         {
-            var endpoint = _heldFor;
-            _heldFor = default;
+            var endpoint = _endpointToFlush;
+            _endpointToFlush = default;
             _table.Host.Transport.Flush(endpoint);
         }
     }

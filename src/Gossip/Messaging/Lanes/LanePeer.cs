@@ -14,15 +14,15 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     /// The smallest flow-control window: the number of sent messages that may be unfinished at the other node. It applies until the other node announces a
     /// larger window.
     /// </summary>
-    public const int LeastRoom = 1024;
+    public const int MinWindow = 1024;
 
     /// <summary>
-    /// The number of failed transmissions after which a call with <see cref="PendingCall.EndsEarly"/> fails. These attempts take a few tenths of a second,
+    /// The number of failed transmissions after which a call with <see cref="PendingCall.FailsFast"/> fails. These attempts take a few tenths of a second,
     /// which is enough time to replace a broken connection.
     /// </summary>
-    private const int VainAttempts = 4;
+    private const int FailFastAttempts = 4;
 
-    private static readonly Answer Gone = new(SendOutcome.Left, "the member left, died or restarted");
+    private static readonly Answer MemberLeftAnswer = new(SendOutcome.Left, "the member left, died or restarted");
 
     private readonly Lock _gate = new(); // never held while calling the transport, a handler or a continuation
     private readonly LaneTable _table;
@@ -32,20 +32,20 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     private readonly LinkedList<WaitingCall> _waiting = new();
     private readonly NumberRanges _handled = new(AnswerFields.MaxCount); // messages that were handled, and whose answers are not in a frame yet
     private readonly ITimer _timer;
-    private LaneSend? _unused;
-    private Answer? _closed;
+    private LaneSend? _sendPool;
+    private Answer? _closeReason;
     private ulong _sentMessages;
     private ulong _finishedMessages; // the sent messages that the other node reports as finished
-    private int _room = LeastRoom;
-    private TimeSpan _usedAt;
+    private int _window = MinWindow;
+    private TimeSpan _lastUsedAt;
     private bool _isStarved; // this peer is queued in the LaneTable, because a call is waiting for a MaxPending slot
 
     public LanePeer(LaneTable table, NodeInstance instance)
     {
         _table = table;
         Instance = instance;
-        Key = instance;
-        Handled = new SendResult([new TargetResult(instance, SendOutcome.Handled, null)]);
+        OrderingKey = instance;
+        HandledResult = new SendResult([new TargetResult(instance, SendOutcome.Handled, null)]);
         Datagrams = new DatagramOutbox(table.Host, instance, table.Counters);
         _out = new OutgoingLane(table.NextLane());
         _timer = table.CreateTimer(static peer => ((LanePeer)peer!).OnTimer(), this);
@@ -54,10 +54,10 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     public NodeInstance Instance { get; }
 
     /// <summary><see cref="Instance"/>, boxed once for use as an ordering key.</summary>
-    public object Key { get; }
+    public object OrderingKey { get; }
 
     /// <summary>The cached result for a message that was sent only to this peer and was handled.</summary>
-    public SendResult Handled { get; }
+    public SendResult HandledResult { get; }
 
     /// <summary>Sends the best-effort messages to the other node. They do not use the lanes.</summary>
     public DatagramOutbox Datagrams { get; }
@@ -69,7 +69,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         {
             lock (_gate)
             {
-                return _calls.Count == 0 && _waiting.Count == 0 && !_isTransmitting ? _usedAt : null;
+                return _calls.Count == 0 && _waiting.Count == 0 && !_isTransmitting ? _lastUsedAt : null;
             }
         }
     }
@@ -86,17 +86,17 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         }
     }
 
-    public ValueTask<SendResult> SendAsync(in LaneMessage message, TimeSpan timeout, QueueFullMode whenFull, bool endsEarly, CancellationToken cancellationToken)
+    public ValueTask<SendResult> SendAsync(in LaneMessage message, TimeSpan timeout, QueueFullMode whenFull, bool failsFast, CancellationToken cancellationToken)
     {
         LaneSend send;
         Changes changes = default;
         lock (_gate)
         {
-            send = (cancellationToken.CanBeCanceled ? new LaneSend(this, isReusable: false) : TakeUnused()).For(timeout, endsEarly);
+            send = (cancellationToken.CanBeCanceled ? new LaneSend(this, isReusable: false) : RentSend()).Initialize(timeout, failsFast);
             Begin(send, message, whenFull, ref changes);
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
         return send.WaitAsync(cancellationToken);
     }
 
@@ -108,38 +108,38 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
             Begin(request, message, QueueFullMode.Fail, ref changes);
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
         return request.WaitAsync(this, cancellationToken);
     }
 
     /// <summary>Ends a call that its caller has cancelled.</summary>
-    public void GiveUp(PendingCall call, CancellationToken cancellationToken)
+    public void Cancel(PendingCall call, CancellationToken cancellationToken)
     {
         Changes changes = default;
         lock (_gate)
         {
-            if (call.Waiting is null && (call.Number == 0 || !_calls.TryRemove(call.Number, out _)))
+            if (call.WaitingNode is null && (call.Number == 0 || !_calls.TryRemove(call.Number, out _)))
             {
                 return;
             }
 
-            call.GivenUpBy = cancellationToken;
-            if (call.Waiting is null && _out.Find(call.Number) is { } frame)
+            call.CancelledBy = cancellationToken;
+            if (call.WaitingNode is null && _out.Find(call.Number) is { } frame)
             {
                 frame.Skip(call.Number);
             }
 
-            if (call.Mode == MessageMode.Request && call.Waiting is null)
+            if (call.Mode == MessageMode.Request && call.WaitingNode is null)
             {
                 _out.Cancel(call.Number);
-                changes.Transmits |= TryBeginTransmitting(_table.Now);
+                changes.ShouldTransmit |= TryBeginTransmitting(_table.Now);
             }
 
             End(call, new Answer(SendOutcome.TimedOut), ref changes);
             StartWaiting(_table.Now, ref changes);
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     /// <summary>Returns a finished call object to the pool, so that another message can reuse it.</summary>
@@ -148,10 +148,10 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         LaneSend? first;
         do
         {
-            first = Volatile.Read(ref _unused);
+            first = Volatile.Read(ref _sendPool);
             send.Next = first;
         }
-        while (Interlocked.CompareExchange(ref _unused, send, first) != first);
+        while (Interlocked.CompareExchange(ref _sendPool, send, first) != first);
     }
 
     /// <summary>Starts as many waiting calls as the limits allow.</summary>
@@ -164,7 +164,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
             StartWaiting(_table.Now, ref changes);
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     /// <summary>Ends all calls, because the other node has left or was declared dead. If it is still running, later messages reach it on a new lane.</summary>
@@ -173,12 +173,12 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         Changes changes = default;
         lock (_gate)
         {
-            EndAll(Gone, ref changes);
+            EndAll(MemberLeftAnswer, ref changes);
             BeginLane();
-            Volatile.Write(ref _unused, null);
+            Volatile.Write(ref _sendPool, null);
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     /// <summary>Ends all calls, and accepts no more.</summary>
@@ -187,13 +187,13 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         Changes changes = default;
         lock (_gate)
         {
-            _closed ??= reason ?? Gone;
-            EndAll(_closed.Value, ref changes);
+            _closeReason ??= reason ?? MemberLeftAnswer;
+            EndAll(_closeReason.Value, ref changes);
             _out.Drop();
             _timer.Dispose();
         }
 
-        Finish(changes);
+        ApplyChanges(changes);
     }
 
     // The members below, up to but not including ApplyChanges, are called with the lock held.
@@ -201,79 +201,79 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     /// <summary>Adds a call to the outgoing lane. If a limit is reached, queues or refuses the call instead.</summary>
     private void Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, ref Changes changes)
     {
-        if (_closed is { } closed)
+        if (_closeReason is { } closed)
         {
             changes.Add(call, closed);
             return;
         }
 
         var now = _table.Now;
-        _usedAt = now;
+        _lastUsedAt = now;
         call.Deadline = now + call.Timeout;
-        var hasPlace = _waiting.Last is not { Value.HasPlace: false } && _table.TryTakePlace();
-        if (hasPlace && (call.Mode == MessageMode.Request || (_waiting.Count == 0 && HasRoom)))
+        var hasSlot = _waiting.Last is not { Value.HasSlot: false } && _table.TryAcquireSlot();
+        if (hasSlot && (call.Mode == MessageMode.Request || (_waiting.Count == 0 && HasWindowSpace)))
         {
             Start(call, message, now);
-            Hurry();
-            changes.Transmits |= TryBeginTransmitting(now);
-            changes.IsAlone = _calls.Count <= 1;
+            ShortenBackoff();
+            changes.ShouldTransmit |= TryBeginTransmitting(now);
+            changes.ShouldTransmitInline = _calls.Count <= 1;
             return;
         }
 
-        if (!hasPlace && whenFull == QueueFullMode.Fail)
+        if (!hasSlot && whenFull == QueueFullMode.Fail)
         {
             changes.Add(call, Answer.Refused(Refusal.TooManyPending));
             return;
         }
 
-        call.Waiting = _waiting.AddLast(new WaitingCall(call, message.Keep(_table.Clock.GetUtcNow()), whenFull == QueueFullMode.DropOldest) { HasPlace = hasPlace });
-        Watch(call);
-        if (!hasPlace)
+        call.WaitingNode = _waiting.AddLast(new WaitingCall(call, message.ToEncoded(_table.Clock.GetUtcNow()), whenFull == QueueFullMode.DropOldest) { HasSlot = hasSlot });
+        ScheduleTimeout(call);
+        if (!hasSlot)
         {
             DropOldest(ref changes);
-            Starve(ref changes);
+            MarkStarved(ref changes);
         }
     }
 
-    private bool HasRoom => _sentMessages - _finishedMessages < (ulong)_room;
+    private bool HasWindowSpace => _sentMessages - _finishedMessages < (ulong)_window;
 
     private void Start(PendingCall call, in LaneMessage message, TimeSpan now)
     {
         call.Number = _out.Add(message, call.Mode, now, _table.Clock);
         _calls.Add(call);
         _sentMessages += call.Mode == MessageMode.Reliable ? 1UL : 0;
-        if (!call.IsOfLibrary)
+        if (!call.IsLibraryRequest)
         {
             _table.Counters.CountSent();
         }
 
-        Watch(call);
+        ScheduleTimeout(call);
     }
 
     private void StartWaiting(TimeSpan now, ref Changes changes)
     {
-        while (_waiting.First is { Value: var first } && (first.HasPlace || _table.TryTakePlace()))
+        while (_waiting.First is { Value: var first } && (first.HasSlot || _table.TryAcquireSlot()))
         {
-            first.HasPlace = true;
-            if (first.Call.Mode == MessageMode.Reliable && !HasRoom)
+            first.HasSlot = true;
+            if (first.Call.Mode == MessageMode.Reliable && !HasWindowSpace)
             {
                 return;
             }
 
             _waiting.RemoveFirst();
-            first.Call.Waiting = null;
+            first.Call.WaitingNode = null;
             Start(first.Call, first.Message, now);
-            changes.Transmits |= TryBeginTransmitting(now);
+            changes.ShouldTransmit |= TryBeginTransmitting(now);
         }
 
         if (_waiting.Count > 0)
         {
-            Starve(ref changes);
+            MarkStarved(ref changes);
         }
     }
 
     /// <summary>Queues this peer in the <see cref="LaneTable"/>, which starts the peer's waiting calls when other calls free their slots.</summary>
-    private void Starve(ref Changes changes)
+    private void MarkStarved(ref Changes changes)
     {
         changes.IsStarved = true;
         if (!_isStarved)
@@ -289,8 +289,8 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     /// </summary>
     private void DropOldest(ref Changes changes)
     {
-        var droppable = _waiting.Where(static waiting => waiting is { MayBeDropped: true, HasPlace: false });
-        if (_waiting.Count > _table.Droppable && droppable.Count() > _table.Droppable)
+        var droppable = _waiting.Where(static waiting => waiting is { MayBeDropped: true, HasSlot: false });
+        if (_waiting.Count > _table.MaxDroppable && droppable.Count() > _table.MaxDroppable)
         {
             End(droppable.First().Call, Answer.Refused(Refusal.Dropped), ref changes);
         }
@@ -299,15 +299,15 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     /// <summary>Ends a call that is still waiting to start, or that was already removed from <see cref="_calls"/>.</summary>
     private void End(PendingCall call, in Answer answer, ref Changes changes)
     {
-        var hadPlace = true;
-        if (call.Waiting is { } waiting)
+        var hadSlot = true;
+        if (call.WaitingNode is { } waiting)
         {
-            hadPlace = waiting.Value.HasPlace;
+            hadSlot = waiting.Value.HasSlot;
             _waiting.Remove(waiting);
-            call.Waiting = null;
+            call.WaitingNode = null;
         }
 
-        changes.Places += hadPlace ? call.Unanswered : 0;
+        changes.FreedSlots += hadSlot ? call.Unanswered : 0;
         changes.Add(call, answer);
     }
 
@@ -331,15 +331,15 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     {
         _out.Drop();
         _out.Restart(_table.NextLane(), refused: 0);
-        (_sentMessages, _finishedMessages, _askAt) = (0, 0, TimeSpan.MaxValue);
+        (_sentMessages, _finishedMessages, _requestAckAt) = (0, 0, TimeSpan.MaxValue);
     }
 
-    private LaneSend TakeUnused()
+    private LaneSend RentSend()
     {
         // The lock allows only one thread to pop at a time. No other thread can pop the first item and push it back, so there is no ABA problem.
-        while (Volatile.Read(ref _unused) is { } first)
+        while (Volatile.Read(ref _sendPool) is { } first)
         {
-            if (Interlocked.CompareExchange(ref _unused, first.Next, first) == first)
+            if (Interlocked.CompareExchange(ref _sendPool, first.Next, first) == first)
             {
                 return first;
             }
@@ -349,7 +349,7 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     }
 
     /// <summary>Performs the work that was collected under the lock. Called after the lock is released.</summary>
-    private void Finish(in Changes changes)
+    private void ApplyChanges(in Changes changes)
     {
         if (changes.Ended is { } ended)
         {
@@ -359,14 +359,14 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
             }
         }
 
-        if (changes.Transmits)
+        if (changes.ShouldTransmit)
         {
-            Transmit(later: !changes.IsAlone);
+            Transmit(defer: !changes.ShouldTransmitInline);
         }
 
-        if (changes.Places > 0 || changes.IsStarved)
+        if (changes.FreedSlots > 0 || changes.IsStarved)
         {
-            _table.ReturnPlaces(changes.Places);
+            _table.ReleaseSlots(changes.FreedSlots);
         }
     }
 
@@ -374,9 +374,9 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
     private struct Changes
     {
         public List<(PendingCall Call, Answer Answer)>? Ended;
-        public int Places;
-        public bool Transmits;
-        public bool IsAlone;
+        public int FreedSlots;
+        public bool ShouldTransmit;
+        public bool ShouldTransmitInline;
         public bool IsStarved;
 
         public void Add(PendingCall call, in Answer answer) => (Ended ??= []).Add((call, answer));

@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 /// <summary>A request that waits for its reply, and the source of the task that its sender awaits.</summary>
 internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IThreadPoolWorkItem
 {
-    private ManualResetValueTaskSourceCore<bool> _ended;
+    private ManualResetValueTaskSourceCore<bool> _completion;
     private CancellationTokenRegistration _cancellation;
     private LanePeer? _peer;
     private Answer _answer;
@@ -18,8 +18,8 @@ internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance 
     public ValueTask<(NodeInstance Target, Answer Answer)> WaitAsync(LanePeer peer, CancellationToken cancellationToken)
     {
         _peer = peer;
-        _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((LaneRequest)state!).GiveUp(token), this);
-        return new(this, _ended.Version);
+        _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((LaneRequest)state!).Cancel(token), this);
+        return new(this, _completion.Version);
     }
 
     /// <remarks>
@@ -34,18 +34,18 @@ internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance 
 
     public (NodeInstance Target, Answer Answer) GetResult(short token)
     {
-        _ended.GetResult(token);
+        _completion.GetResult(token);
         _cancellation.Unregister();
-        return GivenUpBy.IsCancellationRequested ? throw new TaskCanceledException("The request was cancelled.", innerException: null, GivenUpBy) : (_peer!.Instance, _answer);
+        return CancelledBy.IsCancellationRequested ? throw new TaskCanceledException("The request was cancelled.", innerException: null, CancelledBy) : (_peer!.Instance, _answer);
     }
 
     public ValueTaskSourceStatus GetStatus(short token) =>
-        _ended.GetStatus(token) is var status && status != ValueTaskSourceStatus.Pending && GivenUpBy.IsCancellationRequested ? ValueTaskSourceStatus.Canceled : status;
+        _completion.GetStatus(token) is var status && status != ValueTaskSourceStatus.Pending && CancelledBy.IsCancellationRequested ? ValueTaskSourceStatus.Canceled : status;
 
     public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _ended.OnCompleted(continuation, state, token, flags);
+        _completion.OnCompleted(continuation, state, token, flags);
 
-    void IThreadPoolWorkItem.Execute() => _ended.SetResult(true);
+    void IThreadPoolWorkItem.Execute() => _completion.SetResult(true);
 
-    private void GiveUp(CancellationToken token) => _peer!.GiveUp(this, token);
+    private void Cancel(CancellationToken token) => _peer!.Cancel(this, token);
 }

@@ -12,22 +12,22 @@ namespace Gossip.Messaging;
 /// A lane is an ordered, acknowledged sequence of frames to one node. A call is a message or request that awaits its outcome. Each call takes one of the
 /// <c>MaxPending</c> slots.
 /// </remarks>
-internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters, AnswersUnderWay answering, MessagingOptions options)
+internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
     /// the limit, up to an eighth of these peers are evicted, the longest idle first. If an evicted node resends a frame, the frame could be handled twice.
     /// </summary>
-    private const int MaxStrangers = 8192;
+    private const int MaxNonMemberPeers = 8192;
 
     private readonly ConcurrentDictionary<NodeId, LanePeer> _peers = new();
     private readonly ConcurrentQueue<LanePeer> _starved = new(); // peers with calls that are waiting for a slot
-    private readonly long _origin = host.TimeProvider.GetTimestamp();
+    private readonly long _startTimestamp = host.TimeProvider.GetTimestamp();
     private readonly Lock _gate = new(); // taken to add or remove a peer
-    private Answer? _closed;
+    private Answer? _closeReason;
     private long _lastLane; // shared by all peers, so that a new lane always has a higher number than any earlier lane to the same node
-    private int _places = options.MaxPending;
-    private int _serving;
+    private int _freeSlots = options.MaxPending;
+    private int _isServingStarved;
     private TaskCompletionSource? _idle;
 
     /// <summary>Handles the received messages. Set once, before the first packet.</summary>
@@ -37,18 +37,18 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
 
     public MessagingCounters Counters => counters;
 
-    public AnswersUnderWay Answering => answering;
+    public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
     public TimeProvider Clock => host.TimeProvider;
 
     /// <summary>The time since the table was created. It never goes back.</summary>
-    public TimeSpan Now => host.TimeProvider.GetElapsedTime(_origin);
+    public TimeSpan Now => host.TimeProvider.GetElapsedTime(_startTimestamp);
 
     /// <summary>The flow-control window that this node announces: the number of messages from each sender that may be waiting or being handled here.</summary>
-    public int Room => Math.Max(options.HandlerQueue, LanePeer.LeastRoom);
+    public int Window => Math.Max(options.HandlerQueue, LanePeer.MinWindow);
 
     /// <summary>The number of messages to one node that can wait for a slot with <see cref="QueueFullMode.DropOldest"/>.</summary>
-    public int Droppable => options.SendQueue;
+    public int MaxDroppable => options.SendQueue;
 
     /// <summary>The number of calls that wait for their outcome.</summary>
     public int Count => _peers.Values.Sum(static peer => peer.Count);
@@ -65,7 +65,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
             return peer;
         }
 
-        return recipient.Member?.Features.Contains(FeatureNames.Lanes, StringComparer.Ordinal) == true ? Open(recipient.Instance) : null;
+        return recipient.Member?.Features.Contains(FeatureNames.Lanes, StringComparer.Ordinal) == true ? GetOrCreatePeer(recipient.Instance) : null;
     }
 
     /// <summary>Handles a packet that begins with the header of a lane.</summary>
@@ -77,13 +77,13 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
         }
         else if (lane.Target != host.Self)
         {
-            OnOtherTarget(origin, lane);
+            RefuseWrongTarget(origin, lane);
         }
-        else if (lane.IsLost && _peers.TryGetValue(origin.Sender.Id, out var former) && former.Instance.Generation < origin.Sender.Generation)
+        else if (lane.IsRefusal && _peers.TryGetValue(origin.Sender.Id, out var former) && former.Instance.Generation < origin.Sender.Generation)
         {
             former.OnRestarted(lane);
         }
-        else if (!origin.IsOver && FindSender(origin.Sender) is { } peer)
+        else if (!origin.IsSenderGone && GetOrCreateSenderPeer(origin.Sender) is { } peer)
         {
             peer.OnPacket(lane, origin with { Answers = peer }, messages);
         }
@@ -133,7 +133,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
             }
         }
 
-        _ = TryMakeRoomForStranger(); // members that were removed from the view count towards MaxNonMemberPeers
+        _ = TryMakeRoomForNonMember(); // members that were removed from the view count towards MaxNonMemberPeers
     }
 
     /// <summary>Completes when no call waits for its outcome.</summary>
@@ -153,7 +153,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     /// Completes when the threads that read from the network have finished their current packets, including inline handlers. Taking each peer's reader lock
     /// once avoids having to count the packets in progress.
     /// </summary>
-    public Task WhenRead() => Task.Run(() =>
+    public Task WhenReadersFinished() => Task.Run(() =>
     {
         foreach (var (_, peer) in _peers)
         {
@@ -168,7 +168,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     {
         foreach (var (_, peer) in _peers)
         {
-            peer.RepeatAnswers();
+            peer.ResendAnswers();
             peer.Datagrams.Flush();
         }
     }
@@ -178,12 +178,12 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     {
         lock (_gate)
         {
-            _closed = new Answer(SendOutcome.TimedOut, Refusal.Stopping);
+            _closeReason = new Answer(SendOutcome.TimedOut, Refusal.Stopping);
         }
 
         foreach (var (_, peer) in _peers)
         {
-            peer.Close(_closed);
+            peer.Close(_closeReason);
         }
     }
 
@@ -197,19 +197,19 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     }
 
     /// <summary>Takes a slot for a call. Returns false when all slots are in use.</summary>
-    public bool TryTakePlace()
+    public bool TryAcquireSlot()
     {
         // The count of free slots must never be negative, even briefly. Otherwise, a slot that is returned while the count is negative would not wake a waiting
         // peer.
-        for (var places = Volatile.Read(ref _places); places > 0;)
+        for (var freeSlots = Volatile.Read(ref _freeSlots); freeSlots > 0;)
         {
-            var found = Interlocked.CompareExchange(ref _places, places - 1, places);
-            if (found == places)
+            var found = Interlocked.CompareExchange(ref _freeSlots, freeSlots - 1, freeSlots);
+            if (found == freeSlots)
             {
                 return true;
             }
 
-            places = found;
+            freeSlots = found;
         }
 
         return false;
@@ -219,22 +219,22 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     public void AddStarved(LanePeer peer) => _starved.Enqueue(peer);
 
     /// <summary>Frees the slots of finished calls, and starts waiting calls. Called without a lock.</summary>
-    public void ReturnPlaces(int count)
+    public void ReleaseSlots(int count)
     {
-        Interlocked.Add(ref _places, count);
-        while (Volatile.Read(ref _places) > 0 && !_starved.IsEmpty)
+        Interlocked.Add(ref _freeSlots, count);
+        while (Volatile.Read(ref _freeSlots) > 0 && !_starved.IsEmpty)
         {
-            if (Interlocked.Exchange(ref _serving, 1) != 0)
+            if (Interlocked.Exchange(ref _isServingStarved, 1) != 0)
             {
                 return; // another thread serves the waiting peers, and checks again when it is done
             }
 
-            while (Volatile.Read(ref _places) > 0 && _starved.TryDequeue(out var peer))
+            while (Volatile.Read(ref _freeSlots) > 0 && _starved.TryDequeue(out var peer))
             {
                 peer.StartWaiting();
             }
 
-            Interlocked.Exchange(ref _serving, 0); // a full fence, so that the loop condition sees the work that other threads left for this thread
+            Interlocked.Exchange(ref _isServingStarved, 0); // a full fence, so that the loop condition sees the work that other threads left for this thread
         }
 
         if (Volatile.Read(ref _idle) is not null)
@@ -243,7 +243,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
         }
     }
 
-    private bool IsIdle => Volatile.Read(ref _places) >= options.MaxPending && _starved.IsEmpty;
+    private bool IsIdle => Volatile.Read(ref _freeSlots) >= options.MaxPending && _starved.IsEmpty;
 
     private void SignalWhenIdle()
     {
@@ -258,9 +258,9 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     }
 
     /// <summary>Refuses a packet that is addressed to a different generation or node. A packet that is itself a refusal gets no response.</summary>
-    private void OnOtherTarget(in MessageOrigin origin, in LaneHeader lane)
+    private void RefuseWrongTarget(in MessageOrigin origin, in LaneHeader lane)
     {
-        if (lane.IsLost)
+        if (lane.IsRefusal)
         {
             return;
         }
@@ -268,7 +268,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
         Span<byte> packet = stackalloc byte[LaneFrame.HeaderRoom];
         host.Header().Write(packet);
         var writer = new WireWriter(packet[PacketHeader.Size..]);
-        new LaneHeader { Target = origin.Sender, Lane = lane.Lane, AckedLane = lane.Lane, Acked = lane.Number, IsLost = true }.Write(ref writer);
+        new LaneHeader { Target = origin.Sender, Lane = lane.Lane, AckedLane = lane.Lane, Acked = lane.Number, IsRefusal = true }.Write(ref writer);
         origin.Connection!.TrySend(packet[..(PacketHeader.Size + writer.Position)]);
     }
 
@@ -276,26 +276,26 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     /// Finds or creates the peer for a sender. A later generation replaces an earlier one. Returns null for an outdated generation, or when no more peers can
     /// be kept.
     /// </summary>
-    private LanePeer? FindSender(NodeInstance sender)
+    private LanePeer? GetOrCreateSenderPeer(NodeInstance sender)
     {
         if (_peers.TryGetValue(sender.Id, out var peer) && peer.Instance == sender)
         {
             return peer;
         }
 
-        return peer?.Instance.Generation > sender.Generation || (host.View.Find(sender.Id) is null && !TryMakeRoomForStranger()) ? null : Open(sender);
+        return peer?.Instance.Generation > sender.Generation || (host.View.Find(sender.Id) is null && !TryMakeRoomForNonMember()) ? null : GetOrCreatePeer(sender);
     }
 
-    private bool TryMakeRoomForStranger()
+    private bool TryMakeRoomForNonMember()
     {
         var view = host.View;
-        if (_peers.Count < view.Members.Length + MaxStrangers)
+        if (_peers.Count < view.Members.Length + MaxNonMemberPeers)
         {
             return true;
         }
 
         var idle = _peers.Values.Where(peer => view.Find(peer.Instance.Id) is null).Select(static peer => (Peer: peer, Since: peer.IdleSince))
-            .Where(static peer => peer.Since is not null).OrderBy(static peer => peer.Since).Take(MaxStrangers / 8).ToArray();
+            .Where(static peer => peer.Since is not null).OrderBy(static peer => peer.Since).Take(MaxNonMemberPeers / 8).ToArray();
         foreach (var (peer, _) in idle)
         {
             Remove(peer);
@@ -304,7 +304,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
         return idle.Length > 0;
     }
 
-    private LanePeer Open(NodeInstance instance)
+    private LanePeer GetOrCreatePeer(NodeInstance instance)
     {
         LanePeer? former;
         LanePeer peer;
@@ -316,7 +316,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
             }
 
             peer = new LanePeer(this, instance);
-            if (_closed is null && (former is null || former.Instance.Generation < instance.Generation))
+            if (_closeReason is null && (former is null || former.Instance.Generation < instance.Generation))
             {
                 _peers[instance.Id] = peer;
             }
@@ -326,7 +326,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
             }
         }
 
-        former?.Close(_closed);
+        former?.Close(_closeReason);
         return peer;
     }
 

@@ -17,24 +17,24 @@ internal sealed class OutgoingLane(ulong id)
     /// <summary>The largest frame that several messages share, in bytes. Such a frame has negligible overhead, and is still written and read quickly.</summary>
     public const int SharedFrameSize = (32 * 1024) - LaneFrame.HeaderRoom;
 
-    private const int SmallestFrameSize = 1024;
+    private const int MinFrameSize = 1024;
 
     /// <summary>The limit for sent, unacknowledged bytes. It is enough to keep a fast connection busy, and fits the send queue of a slow one.</summary>
-    private const int MaxUnderWay = 4 << 20;
+    private const int MaxBytesInFlight = 4 << 20;
 
     private readonly List<LaneFrame> _frames = []; // the unacknowledged frames, in order
-    private int _sent; // the number of frames at the start of _frames that are in flight
+    private int _framesInFlight; // the number of frames at the start of _frames that are in flight
     private ulong _lastNumber;
     private ulong _lastStamp;
     private ulong _lastCall;
-    private ulong _rewound; // the last stamp before the latest rewind; failures up to this stamp cause no further rewind
-    private int _underWay;
-    private int _lastSize = SmallestFrameSize;
+    private ulong _rewindStamp; // the last stamp before the latest rewind; failures up to this stamp cause no further rewind
+    private int _bytesInFlight;
+    private int _lastSize = MinFrameSize;
 
     public ulong Id { get; private set; } = id;
 
     /// <summary>Whether the other node has acknowledged a frame.</summary>
-    public bool IsKnown { get; private set; }
+    public bool IsEstablished { get; private set; }
 
     /// <summary>The size of all unacknowledged frames, in bytes.</summary>
     public long Bytes { get; private set; }
@@ -42,18 +42,18 @@ internal sealed class OutgoingLane(ulong id)
     /// <summary>The size of the answers in unacknowledged frames, in bytes.</summary>
     public long AnswerBytes { get; private set; }
 
-    public bool HasUnderWay => _sent > 0;
+    public bool HasFramesInFlight => _framesInFlight > 0;
 
     /// <summary>Whether any unacknowledged frame contains answers.</summary>
     public bool HasAnswers => _frames.Exists(static frame => frame.HasAnswers);
 
-    public bool HasUnsent => _sent < _frames.Count;
+    public bool HasUnsent => _framesInFlight < _frames.Count;
 
     /// <summary>Whether several full frames are unsent, so that waiting for more messages would not improve batching.</summary>
-    public bool HasBacklog => Bytes - _underWay >= 4 * SharedFrameSize;
+    public bool HasBacklog => Bytes - _bytesInFlight >= 4 * SharedFrameSize;
 
     /// <summary>Whether a frame can be sent now.</summary>
-    public bool HasNext => HasUnsent && (_sent == 0 || _underWay < MaxUnderWay);
+    public bool HasNext => HasUnsent && (_framesInFlight == 0 || _bytesInFlight < MaxBytesInFlight);
 
     /// <summary>Adds a message or request, and returns its sequence number.</summary>
     /// <param name="message">The message.</param>
@@ -62,7 +62,7 @@ internal sealed class OutgoingLane(ulong id)
     /// <param name="clock">The wall clock for the message's creation time.</param>
     public ulong Add(in LaneMessage message, MessageMode mode, TimeSpan now, TimeProvider clock)
     {
-        var frame = Open(message.SizeBound);
+        var frame = GetWritableFrame(message.SizeBound);
         var created = 0UL;
         if (frame.Calls == 0)
         {
@@ -73,22 +73,22 @@ internal sealed class OutgoingLane(ulong id)
             created = (ulong)clock.GetUtcNow().Ticks;
         }
 
-        Added(frame, message.Write(frame.Free, created), mode);
+        Commit(frame, message.Write(frame.Free, created), mode);
         return ++_lastCall;
     }
 
     /// <summary>Adds the answer to a message from the other node.</summary>
     public void Add(MessageKind kind, ulong call, in Answer answer, int count = 1)
     {
-        var frame = Open(AnswerFields.SizeBound(answer));
-        Added(frame, DataPacket.AppendAnswer(frame.Free, kind, new DeliveryAddress(default, call), answer, count), call: null);
+        var frame = GetWritableFrame(AnswerFields.SizeBound(answer));
+        Commit(frame, DataPacket.AppendAnswer(frame.Free, kind, new DeliveryAddress(default, call), answer, count), mode: null);
     }
 
     /// <summary>Adds the cancellation of a request, so that the other node can cancel its handler.</summary>
     public void Cancel(ulong call)
     {
-        var frame = Open(DataPacket.MaxFraming + DeliveryAddress.MaxSize);
-        Added(frame, DataPacket.AppendCancel(frame.Free, new DeliveryAddress(default, call)), call: null);
+        var frame = GetWritableFrame(DataPacket.MaxFraming + DeliveryAddress.MaxSize);
+        Commit(frame, DataPacket.AppendCancel(frame.Free, new DeliveryAddress(default, call)), mode: null);
     }
 
     /// <summary>Takes the next frame to send. Call <see cref="EndSending"/> afterwards.</summary>
@@ -99,8 +99,8 @@ internal sealed class OutgoingLane(ulong id)
             return null;
         }
 
-        var frame = _frames[_sent++];
-        _underWay += frame.Cost;
+        var frame = _frames[_framesInFlight++];
+        _bytesInFlight += frame.Cost;
         frame.Attempts++;
         frame.Stamp = ++_lastStamp;
         frame.IsSending = true;
@@ -113,7 +113,7 @@ internal sealed class OutgoingLane(ulong id)
     public static void EndSending(LaneFrame frame)
     {
         frame.IsSending = false;
-        if (frame.IsOver)
+        if (frame.IsReleased)
         {
             frame.Release();
         }
@@ -121,23 +121,23 @@ internal sealed class OutgoingLane(ulong id)
 
     /// <summary>Removes the acknowledged frames. If the oldest remaining frame was lost, marks all remaining frames to be sent again.</summary>
     /// <param name="upTo">The frame number up to which the other node has received all frames.</param>
-    /// <param name="seen">The highest stamp that the other node has received.</param>
-    /// <param name="isMissing">Whether a frame was lost.</param>
+    /// <param name="highestStamp">The highest stamp that the other node has received.</param>
+    /// <param name="isFrameLost">Whether a frame was lost.</param>
     /// <returns>Whether any frame was newly acknowledged.</returns>
-    public bool OnAcknowledged(ulong upTo, ulong seen, out bool isMissing)
+    public bool OnAcknowledged(ulong upTo, ulong highestStamp, out bool isFrameLost)
     {
         var count = 0;
         for (; count < _frames.Count && _frames[count].Number <= upTo && _frames[count].Attempts > 0; count++)
         {
-            _underWay -= count < _sent ? _frames[count].Cost : 0;
+            _bytesInFlight -= count < _framesInFlight ? _frames[count].Cost : 0;
             Release(_frames[count]);
         }
 
         _frames.RemoveRange(0, count);
-        _sent = Math.Max(0, _sent - count);
-        IsKnown |= count > 0;
-        isMissing = _sent > 0 && _frames[0].Stamp <= seen;
-        if (isMissing)
+        _framesInFlight = Math.Max(0, _framesInFlight - count);
+        IsEstablished |= count > 0;
+        isFrameLost = _framesInFlight > 0 && _frames[0].Stamp <= highestStamp;
+        if (isFrameLost)
         {
             Rewind();
         }
@@ -156,7 +156,7 @@ internal sealed class OutgoingLane(ulong id)
             frame.Failures++;
         }
 
-        if (stamp <= _rewound)
+        if (stamp <= _rewindStamp)
         {
             return false;
         }
@@ -183,7 +183,7 @@ internal sealed class OutgoingLane(ulong id)
             AnswerBytes += frame.AnswerSize;
         }
 
-        _underWay = _frames.Take(_sent).Sum(static frame => frame.Cost);
+        _bytesInFlight = _frames.Take(_framesInFlight).Sum(static frame => frame.Cost);
     }
 
     /// <summary>
@@ -205,7 +205,7 @@ internal sealed class OutgoingLane(ulong id)
         var first = FirstRefused(refused);
         _frames.RemoveAll(frame =>
         {
-            if (!frame.IsUnhandled(first))
+            if (!frame.IsKnownUnhandled(first))
             {
                 Release(frame);
                 return true;
@@ -219,7 +219,7 @@ internal sealed class OutgoingLane(ulong id)
             (frame.Number, frame.Attempts, frame.Failures) = (++_lastNumber, 0, 0);
         }
 
-        (Id, IsKnown) = (next, false);
+        (Id, IsEstablished) = (next, false);
         Rewind();
         return _frames.Sum(static frame => frame.Messages + frame.Skipped);
     }
@@ -233,27 +233,27 @@ internal sealed class OutgoingLane(ulong id)
     }
 
     /// <summary>Marks all unacknowledged frames as unsent, so that they are sent again.</summary>
-    public void Rewind() => (_sent, _underWay, _rewound) = (0, 0, _lastStamp);
+    public void Rewind() => (_framesInFlight, _bytesInFlight, _rewindStamp) = (0, 0, _lastStamp);
 
-    private LaneFrame Open(int size)
+    private LaneFrame GetWritableFrame(int size)
     {
-        if (_frames.Count > _sent && _frames[^1] is { Attempts: 0 } last && last.Free.Length >= size && last.Size + size <= SharedFrameSize
+        if (_frames.Count > _framesInFlight && _frames[^1] is { Attempts: 0 } last && last.Free.Length >= size && last.Size + size <= SharedFrameSize
             && (last.Calls == 0 || last.FirstCall + (ulong)last.Calls == _lastCall + 1)) // Restart may have removed the calls after this frame
         {
             return last;
         }
 
-        _lastSize = _frames.Count > _sent ? Math.Min(2 * _lastSize, SharedFrameSize) : Math.Max(_lastSize / 2, SmallestFrameSize); // grows with a backlog
+        _lastSize = _frames.Count > _framesInFlight ? Math.Min(2 * _lastSize, SharedFrameSize) : Math.Max(_lastSize / 2, MinFrameSize); // grows with a backlog
         var frame = new LaneFrame(Math.Max(size, _lastSize)) { Number = ++_lastNumber };
         _frames.Add(frame);
         return frame;
     }
 
-    private void Added(LaneFrame frame, int size, MessageMode? call)
+    private void Commit(LaneFrame frame, int size, MessageMode? mode)
     {
-        frame.Add(size, call);
+        frame.Add(size, mode);
         Bytes += size;
-        AnswerBytes += call is null ? size : 0;
+        AnswerBytes += mode is null ? size : 0;
     }
 
     private void Release(LaneFrame frame)

@@ -22,16 +22,16 @@ internal abstract class PendingCall
     public TimeSpan Deadline { get; set; }
 
     /// <summary>Whether the call fails after a few failed attempts to connect, because its sender can try another target.</summary>
-    public bool EndsEarly { get; protected set; }
+    public bool FailsFast { get; protected set; }
 
     /// <summary>Whether this is one of the library's own requests, which the message metrics do not count.</summary>
-    public bool IsOfLibrary { get; init; }
+    public bool IsLibraryRequest { get; init; }
 
     /// <summary>The token that cancelled the call.</summary>
-    public CancellationToken GivenUpBy { get; set; }
+    public CancellationToken CancelledBy { get; set; }
 
     /// <summary>The call's node in the peer's list of calls that are waiting to start, or null.</summary>
-    public LinkedListNode<WaitingCall>? Waiting { get; set; }
+    public LinkedListNode<WaitingCall>? WaitingNode { get; set; }
 
     /// <summary>Reports the outcome to the caller, which continues on another thread. Called once, without a lock.</summary>
     public abstract void End(in Answer answer);
@@ -46,7 +46,7 @@ internal abstract class PendingCall
 internal sealed record WaitingCall(PendingCall Call, LaneMessage Message, bool MayBeDropped)
 {
     /// <summary>Whether the call already holds one of the <see cref="MessagingOptions.MaxPending"/> slots.</summary>
-    public bool HasPlace { get; set; }
+    public bool HasSlot { get; set; }
 }
 
 /// <summary>A reliable message, and the source of the task that its sender awaits.</summary>
@@ -63,9 +63,9 @@ internal sealed class LaneSend(LanePeer peer, bool isReusable) : PendingCall, IV
     /// <summary>The next object in the peer's pool of unused objects.</summary>
     public LaneSend? Next { get; set; }
 
-    public LaneSend For(TimeSpan timeout, bool endsEarly, bool isPosted = false)
+    public LaneSend Initialize(TimeSpan timeout, bool failsFast, bool isPosted = false)
     {
-        (Timeout, EndsEarly, _isPosted, Number, Length, Unanswered) = (timeout, endsEarly, isPosted, 0, 1, 1);
+        (Timeout, FailsFast, _isPosted, Number, Length, Unanswered) = (timeout, failsFast, isPosted, 0, 1, 1);
         return this;
     }
 
@@ -74,7 +74,7 @@ internal sealed class LaneSend(LanePeer peer, bool isReusable) : PendingCall, IV
     {
         if (cancellationToken.CanBeCanceled)
         {
-            _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((LaneSend)state!).GiveUp(token), this);
+            _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((LaneSend)state!).Cancel(token), this);
             Interlocked.MemoryBarrier();
             if (_result.GetStatus(_result.Version) != ValueTaskSourceStatus.Pending)
             {
@@ -93,13 +93,13 @@ internal sealed class LaneSend(LanePeer peer, bool isReusable) : PendingCall, IV
             return;
         }
 
-        if (GivenUpBy.IsCancellationRequested)
+        if (CancelledBy.IsCancellationRequested)
         {
-            _result.SetException(new OperationCanceledException(GivenUpBy));
+            _result.SetException(new OperationCanceledException(CancelledBy));
             return;
         }
 
-        _result.SetResult(answer.Outcome == SendOutcome.Handled ? peer.Handled : new SendResult([new TargetResult(peer.Instance, answer.Outcome, answer.Error)]));
+        _result.SetResult(answer.Outcome == SendOutcome.Handled ? peer.HandledResult : new SendResult([new TargetResult(peer.Instance, answer.Outcome, answer.Error)]));
         if (!isReusable) // a reusable object may already belong to another message
         {
             Interlocked.MemoryBarrier();
@@ -124,5 +124,5 @@ internal sealed class LaneSend(LanePeer peer, bool isReusable) : PendingCall, IV
     void IValueTaskSource<SendResult>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _result.OnCompleted(continuation, state, token, flags);
 
-    private void GiveUp(CancellationToken token) => peer.GiveUp(this, token);
+    private void Cancel(CancellationToken token) => peer.Cancel(this, token);
 }

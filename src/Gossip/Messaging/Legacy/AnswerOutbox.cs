@@ -11,16 +11,16 @@ namespace Gossip.Messaging;
 /// arrived. Answers that are added during a send share the next packet, and one receipt can cover consecutive handled messages. After adding an answer, call
 /// <see cref="Send(bool)"/>. Thread-safe.
 /// </summary>
-internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows, AnswersUnderWay underWay, NodeInstance to, ITransportConnection connection) : AnswerPath, IThreadPoolWorkItem
+internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows, BackgroundWorkTracker backgroundWork, NodeInstance to, ITransportConnection connection) : AnswerPath, IThreadPoolWorkItem
 {
     /// <summary>The size of a packet that several answers share, in bytes.</summary>
     private const int SharedPacketSize = 32 * 1024;
 
     private readonly Lock _gate = new();
     private List<ulong> _handled = []; // the sequence numbers of handled reliable messages
-    private List<ulong> _handledBefore = [];
+    private List<ulong> _handledBeingSent = [];
     private List<Packet> _packets = [];
-    private List<Packet> _packetsBefore = [];
+    private List<Packet> _packetsBeingSent = [];
     private bool _isSending;
 
     public NodeInstance To => to;
@@ -36,17 +36,17 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
 
     public override void Add(MessageMode mode, ulong sequence, in Answer answer)
     {
-        windows.Finish(to, mode == MessageMode.Request ? DeliveryLane.Request : DeliveryLane.Reliable, sequence, answer.Outcome, answer.Error);
+        windows.Finish(to, mode == MessageMode.Request ? SequenceSpace.Request : SequenceSpace.Reliable, sequence, answer.Outcome, answer.Error);
         if (answer.Outcome != SendOutcome.TimedOut) // the sender detects a timeout itself
         {
-            Repeat(mode, sequence, answer);
+            AddWithoutRecording(mode, sequence, answer);
         }
     }
 
     /// <summary>
     /// Adds an answer without recording it for duplicate detection. Used directly for a refusal, and to repeat the known answer to a duplicate.
     /// </summary>
-    public void Repeat(MessageMode mode, ulong sequence, in Answer answer)
+    public void AddWithoutRecording(MessageMode mode, ulong sequence, in Answer answer)
     {
         lock (_gate)
         {
@@ -55,10 +55,10 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
     }
 
     /// <summary>
-    /// Sends the added answers, unless another thread is already sending. If <paramref name="later"/> is true, a pool thread sends them, so that the caller
+    /// Sends the added answers, unless another thread is already sending. If <paramref name="mayDefer"/> is true, a pool thread sends them, so that the caller
     /// can continue. A pool thread also sends any answers that are added during this call.
     /// </summary>
-    public override void Send(bool later)
+    public override void Send(bool mayDefer)
     {
         // The sending thread checks for new answers before it ends, so it also sends those that were added before this call.
         if (Volatile.Read(ref _isSending))
@@ -68,16 +68,16 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
 
         lock (_gate)
         {
-            if (_isSending || !HasSome)
+            if (_isSending || !HasAnswers)
             {
                 return;
             }
 
             _isSending = true;
-            underWay.Begin();
+            backgroundWork.Begin();
         }
 
-        if (later || SendOnce())
+        if (mayDefer || SendOnce())
         {
             host.Defer(this);
         }
@@ -91,21 +91,21 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
         }
     }
 
-    private bool HasSome => _handled.Count > 0 || _packets.Count > 0;
+    private bool HasAnswers => _handled.Count > 0 || _packets.Count > 0;
 
     /// <summary>Sends the answers that were added so far. Returns true when more were added meanwhile.</summary>
     private bool SendOnce()
     {
         lock (_gate)
         {
-            (_handled, _handledBefore) = (_handledBefore, _handled);
-            (_packets, _packetsBefore) = (_packetsBefore, _packets);
+            (_handled, _handledBeingSent) = (_handledBeingSent, _handled);
+            (_packets, _packetsBeingSent) = (_packetsBeingSent, _packets);
         }
 
         try
         {
             AppendReceipts();
-            foreach (var packet in _packetsBefore)
+            foreach (var packet in _packetsBeingSent)
             {
                 Send(packet.Written);
             }
@@ -117,15 +117,15 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
             host.Logger.AnswerFailed(error); // not rethrown: this may be any thread, and later answers must still be sent
         }
 
-        _packetsBefore.ForEach(static packet => ArrayPool<byte>.Shared.Return(packet.Buffer));
-        _handledBefore.Clear();
-        _packetsBefore.Clear();
+        _packetsBeingSent.ForEach(static packet => ArrayPool<byte>.Shared.Return(packet.Buffer));
+        _handledBeingSent.Clear();
+        _packetsBeingSent.Clear();
         lock (_gate)
         {
-            _isSending = HasSome;
+            _isSending = HasAnswers;
             if (!_isSending)
             {
-                underWay.End();
+                backgroundWork.End();
             }
 
             return _isSending;
@@ -135,7 +135,7 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
     /// <summary>Records the handled messages for duplicate detection, then adds their receipts.</summary>
     private void AppendReceipts()
     {
-        var numbers = CollectionsMarshal.AsSpan(_handledBefore);
+        var numbers = CollectionsMarshal.AsSpan(_handledBeingSent);
         if (numbers.IsEmpty)
         {
             return;
@@ -143,16 +143,16 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
 
         windows.FinishHandled(to, numbers);
         numbers.Sort();
-        var inRows = host.View.Find(to.Id)?.Features.Contains(FeatureNames.ReceiptRows, StringComparer.Ordinal) == true;
+        var supportsRanges = host.View.Find(to.Id)?.Features.Contains(FeatureNames.ReceiptRows, StringComparer.Ordinal) == true;
         for (var start = 0; start < numbers.Length;)
         {
             var end = start + 1;
-            while (inRows && end < numbers.Length && end - start < DeliveryWindow.Size && numbers[end] == numbers[end - 1] + 1)
+            while (supportsRanges && end < numbers.Length && end - start < DeliveryWindow.Size && numbers[end] == numbers[end - 1] + 1)
             {
                 end++;
             }
 
-            Append(_packetsBefore, MessageKind.Receipt, numbers[start], new Answer(SendOutcome.Handled), end - start);
+            Append(_packetsBeingSent, MessageKind.Receipt, numbers[start], new Answer(SendOutcome.Handled), end - start);
             start = end;
         }
     }
@@ -173,7 +173,7 @@ internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows,
     /// <summary>Sends on the connection on which the messages arrived. If that fails, sends to the endpoint of the member.</summary>
     private void Send(ReadOnlySpan<byte> packet)
     {
-        if (!connection.TryHold(packet) && host.View.Find(to.Id) is { } member && member.Instance == to)
+        if (!connection.TrySendWithoutFlush(packet) && host.View.Find(to.Id) is { } member && member.Instance == to)
         {
             _ = host.Transport.TrySendFrame(member.Endpoint, packet);
         }

@@ -10,38 +10,38 @@ internal sealed class ArrivalOrder
     private readonly bool[] _arrived = new bool[DeliveryWindow.Size]; // a ring of flags for the sequence numbers after _completeUpTo
     private readonly SortedDictionary<ulong, InboundMessage> _held = [];
     private object? _key;
-    private ulong _complete; // each message up to this number has arrived, or never will
+    private ulong _completeUpTo; // each message up to this number has arrived, or never will
 
-    public int Held => _held.Count;
+    public int HeldCount => _held.Count;
 
     /// <summary>Gets the sender as an ordering key. The key is created once.</summary>
     public object KeyOf(NodeInstance sender) => _key ??= sender;
 
     /// <summary>Records the number of the sender's oldest unfinished message, and stops waiting for older messages.</summary>
-    public void Raise(ulong oldest)
+    public void AdvanceOldest(ulong oldest)
     {
-        Complete(oldest - 1);
-        GoOn();
+        AdvanceTo(oldest - 1);
+        AdvanceOverArrived();
     }
 
     /// <summary>Whether a message arrives too late to be handled in order, because its sender had already abandoned it.</summary>
-    public bool IsPast(ulong sequence) => sequence <= _complete;
+    public bool IsTooLate(ulong sequence) => sequence <= _completeUpTo;
 
     /// <summary>Records the arrival of a message, even if no handler gets it.</summary>
-    public void Arrive(ulong sequence, ulong oldest)
+    public void RecordArrival(ulong sequence, ulong oldest)
     {
-        Raise(oldest);
-        if (sequence > _complete)
+        AdvanceOldest(oldest);
+        if (sequence > _completeUpTo)
         {
             // A correct sender is never a whole window ahead of its oldest unfinished message. If a sender is, its oldest missing messages are skipped.
-            Complete(sequence - Math.Min(sequence, DeliveryWindow.Size));
+            AdvanceTo(sequence - Math.Min(sequence, DeliveryWindow.Size));
             _arrived[sequence % DeliveryWindow.Size] = true;
-            GoOn();
+            AdvanceOverArrived();
         }
     }
 
     /// <summary>Whether a message that has arrived can be handled now: no earlier message is missing or held.</summary>
-    public bool IsNext(ulong sequence) => sequence <= _complete && _held.Count == 0;
+    public bool IsNext(ulong sequence) => sequence <= _completeUpTo && _held.Count == 0;
 
     public void Hold(ulong sequence, in InboundMessage message) => _held[sequence] = message;
 
@@ -51,7 +51,7 @@ internal sealed class ArrivalOrder
         foreach (var (sequence, held) in _held)
         {
             message = held;
-            return sequence <= _complete && _held.Remove(sequence);
+            return sequence <= _completeUpTo && _held.Remove(sequence);
         }
 
         message = default;
@@ -69,34 +69,34 @@ internal sealed class ArrivalOrder
         }
     }
 
-    /// <summary>Advances <see cref="_complete"/> over the consecutive messages that have already arrived.</summary>
-    private void GoOn()
+    /// <summary>Advances <see cref="_completeUpTo"/> over the consecutive messages that have already arrived.</summary>
+    private void AdvanceOverArrived()
     {
-        while (_arrived[(_complete + 1) % DeliveryWindow.Size])
+        while (_arrived[(_completeUpTo + 1) % DeliveryWindow.Size])
         {
-            Complete(_complete + 1);
+            AdvanceTo(_completeUpTo + 1);
         }
     }
 
-    private void Complete(ulong upTo)
+    private void AdvanceTo(ulong upTo)
     {
-        if (upTo <= _complete)
+        if (upTo <= _completeUpTo)
         {
             return;
         }
 
-        if (upTo - _complete >= DeliveryWindow.Size)
+        if (upTo - _completeUpTo >= DeliveryWindow.Size)
         {
             Array.Clear(_arrived);
         }
         else
         {
-            while (_complete != upTo)
+            while (_completeUpTo != upTo)
             {
-                _arrived[++_complete % DeliveryWindow.Size] = false;
+                _arrived[++_completeUpTo % DeliveryWindow.Size] = false;
             }
         }
 
-        _complete = upTo;
+        _completeUpTo = upTo;
     }
 }

@@ -11,41 +11,41 @@ namespace Gossip.Messaging;
 /// All other deliveries are kept in a heap. A heap entry stays when its delivery is rescheduled or finishes, and is skipped when it becomes due.
 /// </remarks>
 /// <param name="timeProvider">The clock.</param>
-/// <param name="usual">The interval of the deliveries in the linked list.</param>
+/// <param name="commonInterval">The interval of the deliveries in the linked list.</param>
 /// <param name="onDue">Called when the earliest delivery is due.</param>
-internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan usual, TimerCallback onDue)
+internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan commonInterval, TimerCallback onDue)
 {
-    private readonly PriorityQueue<PendingDelivery, TimeSpan> _others = new();
+    private readonly PriorityQueue<PendingDelivery, TimeSpan> _heap = new();
     private readonly ITimer _timer = timeProvider.CreateTimer(onDue, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    private readonly long _origin = timeProvider.GetTimestamp();
+    private readonly long _startTimestamp = timeProvider.GetTimestamp();
     private PendingDelivery? _first;
     private PendingDelivery? _last;
-    private TimeSpan _armedFor = TimeSpan.MaxValue;
+    private TimeSpan _timerDueAt = TimeSpan.MaxValue;
 
     /// <summary>The time since the queue was created. It is monotonic.</summary>
-    public TimeSpan Now => timeProvider.GetElapsedTime(_origin);
+    public TimeSpan Now => timeProvider.GetElapsedTime(_startTimestamp);
 
     /// <summary>Schedules the next retry or timeout of a delivery, no later than its deadline.</summary>
-    public void Schedule(PendingDelivery delivery, TimeSpan now, TimeSpan wait)
+    public void Schedule(PendingDelivery delivery, TimeSpan now, TimeSpan delay)
     {
         Remove(delivery);
-        var due = now + wait;
+        var due = now + delay;
         if (due >= delivery.Deadline)
         {
             due = delivery.Deadline;
         }
-        else if (wait == usual && (_last is null || _last.Due <= due))
+        else if (delay == commonInterval && (_last is null || _last.Due <= due))
         {
             Append(delivery);
         }
 
         delivery.Due = due;
-        if (!delivery.IsInLine)
+        if (!delivery.IsInLinkedList)
         {
-            _others.Enqueue(delivery, due);
+            _heap.Enqueue(delivery, due);
         }
 
-        if (due < _armedFor)
+        if (due < _timerDueAt)
         {
             Arm(due);
         }
@@ -54,31 +54,31 @@ internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan usual, TimerC
     /// <summary>Removes a delivery from the linked list. An entry in the heap is skipped later.</summary>
     public void Remove(PendingDelivery delivery)
     {
-        if (!delivery.IsInLine)
+        if (!delivery.IsInLinkedList)
         {
             return;
         }
 
-        var (before, behind) = (delivery.Before, delivery.Behind);
-        if (before is null)
+        var (previous, next) = (delivery.Previous, delivery.Next);
+        if (previous is null)
         {
-            _first = behind;
+            _first = next;
         }
         else
         {
-            before.Behind = behind;
+            previous.Next = next;
         }
 
-        if (behind is null)
+        if (next is null)
         {
-            _last = before;
+            _last = previous;
         }
         else
         {
-            behind.Before = before;
+            next.Previous = previous;
         }
 
-        (delivery.Before, delivery.Behind, delivery.IsInLine) = (null, null, false);
+        (delivery.Previous, delivery.Next, delivery.IsInLinkedList) = (null, null, false);
     }
 
     /// <summary>Takes the next delivery that is due.</summary>
@@ -91,10 +91,10 @@ internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan usual, TimerC
             return true;
         }
 
-        while (_others.TryPeek(out delivery, out var due) && due <= now)
+        while (_heap.TryPeek(out delivery, out var due) && due <= now)
         {
-            _others.Dequeue();
-            if (!delivery.IsOver && !delivery.IsInLine && delivery.Due == due)
+            _heap.Dequeue();
+            if (!delivery.HasEnded && !delivery.IsInLinkedList && delivery.Due == due)
             {
                 return true;
             }
@@ -106,13 +106,13 @@ internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan usual, TimerC
     /// <summary>Arms the timer for the remaining deliveries, after the due ones were taken.</summary>
     public void Rearm()
     {
-        _armedFor = TimeSpan.MaxValue;
+        _timerDueAt = TimeSpan.MaxValue;
         if (_first is not null)
         {
             Arm(_first.Due);
         }
 
-        if (_others.TryPeek(out _, out var due) && due < _armedFor)
+        if (_heap.TryPeek(out _, out var due) && due < _timerDueAt)
         {
             Arm(due);
         }
@@ -121,19 +121,19 @@ internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan usual, TimerC
     public void Close()
     {
         _timer.Dispose();
-        _others.Clear();
+        _heap.Clear();
     }
 
     private void Append(PendingDelivery delivery)
     {
-        (delivery.Before, delivery.IsInLine) = (_last, true);
+        (delivery.Previous, delivery.IsInLinkedList) = (_last, true);
         if (_last is null)
         {
             _first = delivery;
         }
         else
         {
-            _last.Behind = delivery;
+            _last.Next = delivery;
         }
 
         _last = delivery;
@@ -141,10 +141,10 @@ internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan usual, TimerC
 
     private void Arm(TimeSpan due)
     {
-        _armedFor = due;
-        var wait = due - Now;
+        _timerDueAt = due;
+        var delay = due - Now;
 
         // Timers truncate to whole milliseconds. Without rounding up, they would fire too early, again and again.
-        _timer.Change(wait > TimeSpan.Zero ? TimeSpan.FromMilliseconds(Math.Ceiling(wait.TotalMilliseconds)) : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        _timer.Change(delay > TimeSpan.Zero ? TimeSpan.FromMilliseconds(Math.Ceiling(delay.TotalMilliseconds)) : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 }

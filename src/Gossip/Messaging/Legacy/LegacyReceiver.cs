@@ -7,10 +7,10 @@ namespace Gossip.Messaging;
 /// Receives reliable messages, requests and answers in the format of version 0.1. In that format, each message carries its own target and sequence number.
 /// </summary>
 internal sealed class LegacyReceiver(
-    IMessagingHost host, DeliveryWindows windows, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessageIntake intake, PendingDeliveries pending, PartStore parts, AnswersUnderWay answering, MessagingCounters counters)
+    IMessagingHost host, DeliveryWindows windows, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessageIntake intake, PendingDeliveries pending, PartStore parts, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
 {
     /// <summary>Handles an answer or a cancellation. Returns false when it is malformed.</summary>
-    public bool TryTake(MessageKind kind, ref MessageOrigin origin, ReadOnlySpan<byte> source)
+    public bool TryHandle(MessageKind kind, ref MessageOrigin origin, ReadOnlySpan<byte> source)
     {
         switch (kind)
         {
@@ -53,13 +53,13 @@ internal sealed class LegacyReceiver(
             return;
         }
 
-        var answers = origin.Answers as AnswerOutbox ?? AnswersTo(origin.Sender, origin.Connection); // one for the whole packet
+        var answers = origin.Answers as AnswerOutbox ?? GetOutbox(origin.Sender, origin.Connection); // one for the whole packet
         origin = origin with { Answers = answers };
         if (envelope.Address.Target != host.Self)
         {
-            Refuse(answers, envelope, Refusal.Generation);
+            Refuse(answers, envelope, Refusal.WrongGeneration);
         }
-        else if (origin.Sender.Id == host.Self.Id || origin.IsOver)
+        else if (origin.Sender.Id == host.Self.Id || origin.IsSenderGone)
         {
             counters.CountDropped();
         }
@@ -72,27 +72,27 @@ internal sealed class LegacyReceiver(
     private void Accept(in MessageOrigin origin, AnswerOutbox answers, in Envelope envelope)
     {
         var sequence = envelope.Address.Sequence;
-        var lane = envelope.Mode == MessageMode.Reliable ? DeliveryLane.Reliable : DeliveryLane.Request;
-        var admission = windows.Admit(origin.Sender, lane, sequence, out var outcome, out var error, out var order);
+        var space = envelope.Mode == MessageMode.Reliable ? SequenceSpace.Reliable : SequenceSpace.Request;
+        var admission = windows.Admit(origin.Sender, space, sequence, out var outcome, out var error, out var order);
         var isDispatched = admission == Admission.New && intake.TryAccept(origin, envelope, order?.KeyOf(origin.Sender), order);
         if (order is not null && admission != Admission.New)
         {
-            dispatcher.Raise(order, envelope.Address.Oldest);
+            dispatcher.AdvanceOldest(order, envelope.Address.Oldest);
         }
         else if (order is not null && !isDispatched)
         {
-            dispatcher.Arrive(order, sequence, envelope.Address.Oldest);
+            dispatcher.RecordArrival(order, sequence, envelope.Address.Oldest);
         }
 
         switch (admission)
         {
             case Admission.New:
                 break;
-            case Admission.Finished when lane == DeliveryLane.Reliable:
+            case Admission.Finished when space == SequenceSpace.Reliable:
                 counters.CountDuplicate();
-                answers.Repeat(envelope.Mode, sequence, new Answer(outcome, error));
+                answers.AddWithoutRecording(envelope.Mode, sequence, new Answer(outcome, error));
                 break;
-            case Admission.TooOld when lane == DeliveryLane.Reliable:
+            case Admission.TooOld when space == SequenceSpace.Reliable:
                 Refuse(answers, envelope, Refusal.TooOld);
                 break;
             case Admission.TooOld:
@@ -107,18 +107,18 @@ internal sealed class LegacyReceiver(
     private void Refuse(AnswerOutbox answers, in Envelope envelope, string reason)
     {
         counters.CountRefused();
-        answers.Repeat(envelope.Mode, envelope.Address.Sequence, Answer.Refused(reason));
+        answers.AddWithoutRecording(envelope.Mode, envelope.Address.Sequence, Answer.Refused(reason));
     }
 
     /// <summary>Gets the outbox for answers to a sender. The outbox is cached on the connection.</summary>
-    private AnswerOutbox AnswersTo(NodeInstance sender, ITransportConnection connection)
+    private AnswerOutbox GetOutbox(NodeInstance sender, ITransportConnection connection)
     {
         if (connection.State is AnswerOutbox known && known.To == sender)
         {
             return known;
         }
 
-        var answers = new AnswerOutbox(host, windows, answering, sender, connection);
+        var answers = new AnswerOutbox(host, windows, backgroundWork, sender, connection);
         connection.State = answers;
         return answers;
     }

@@ -8,15 +8,15 @@ internal sealed class LegacySender(PendingDeliveries pending, EnvelopeTransmitte
 {
     public ValueTask<SendResult> SendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var send = new PendingSend(to, body, timeout, options.EndsEarly);
+        var send = new PendingSend(to, body, timeout, options.FailsFast);
         pending.Begin(send, options.WhenFull);
         return send.WaitAsync(pending, cancellationToken);
     }
 
     public async ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
-        Target.Recipient to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isOfLibrary, CancellationToken cancellationToken)
+        Target.Recipient to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isLibraryRequest, CancellationToken cancellationToken)
     {
-        var request = new PendingRequest(to.Instance, body, timeout) { IsOfLibrary = isOfLibrary };
+        var request = new PendingRequest(to.Instance, body, timeout) { IsLibraryRequest = isLibraryRequest };
         pending.Begin(request, QueueFullMode.Fail);
         try
         {

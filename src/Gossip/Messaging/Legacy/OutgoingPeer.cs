@@ -10,9 +10,9 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
     private readonly UnfinishedRing _messages = new();
     private readonly Dictionary<ulong, PendingDelivery> _requests = [];
     private readonly Queue<PendingDelivery> _waiting = new();
-    private List<Transmission> _taken = [];
+    private List<Transmission> _takenOutbox = [];
     private ulong _oldest = lastSequence + 1; // no older reliable message is unfinished
-    private readonly ulong[] _last = [.. Enumerable.Repeat(lastSequence, (int)DeliveryLane.Broadcast)];
+    private readonly ulong[] _lastSequences = [.. Enumerable.Repeat(lastSequence, (int)SequenceSpace.Broadcast)];
 
     public NodeInstance Instance { get; } = instance;
 
@@ -23,10 +23,10 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
     public bool IsTransmitting { get; set; }
 
     /// <summary>The cached result for a best-effort message that was sent only to this target.</summary>
-    public SendResult Sent { get; } = new([new TargetResult(instance, SendOutcome.Sent, null)]);
+    public SendResult SentResult { get; } = new([new TargetResult(instance, SendOutcome.Sent, null)]);
 
     /// <summary>The cached result for a reliable message that was sent only to this target and was handled.</summary>
-    public SendResult Handled { get; } = new([new TargetResult(instance, SendOutcome.Handled, null)]);
+    public SendResult HandledResult { get; } = new([new TargetResult(instance, SendOutcome.Handled, null)]);
 
     public IEnumerable<PendingDelivery> Deliveries => _messages.All.Concat(_requests.Values).Concat(_waiting);
 
@@ -36,19 +36,19 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
     /// <summary>Whether no message to this target is unfinished or waiting.</summary>
     public bool IsIdle => Unfinished == 0 && _waiting.Count == 0 && Outbox.Count == 0 && !IsTransmitting;
 
-    public ulong LastSequence => _last.Max();
+    public ulong LastSequence => _lastSequences.Max();
 
-    public ulong Next(DeliveryLane lane) => ++_last[(int)lane];
+    public ulong NextSequence(SequenceSpace space) => ++_lastSequences[(int)space];
 
-    public PendingDelivery? Find(DeliveryLane lane, ulong sequence) =>
-        lane == DeliveryLane.Reliable ? _messages.Find(sequence) : _requests.GetValueOrDefault(sequence);
+    public PendingDelivery? Find(SequenceSpace space, ulong sequence) =>
+        space == SequenceSpace.Reliable ? _messages.Find(sequence) : _requests.GetValueOrDefault(sequence);
 
     /// <summary>Takes all transmissions. The returned list is valid until the next call.</summary>
     public List<Transmission> TakeOutbox()
     {
-        _taken.Clear();
-        (_taken, Outbox) = (Outbox, _taken);
-        return _taken;
+        _takenOutbox.Clear();
+        (_takenOutbox, Outbox) = (Outbox, _takenOutbox);
+        return _takenOutbox;
     }
 
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
     /// </summary>
     public bool TryStart(PendingDelivery delivery)
     {
-        if (delivery.Lane != DeliveryLane.Reliable || (_waiting.Count == 0 && HasRoom()))
+        if (delivery.Space != SequenceSpace.Reliable || (_waiting.Count == 0 && HasWindowSpace()))
         {
             Start(delivery);
             return true;
@@ -73,7 +73,7 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
     /// </summary>
     public DeliveryAddress AddressOf(PendingDelivery delivery)
     {
-        if (delivery.Lane != DeliveryLane.Reliable)
+        if (delivery.Space != SequenceSpace.Reliable)
         {
             return delivery.Address;
         }
@@ -88,7 +88,7 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
 
     public void Remove(PendingDelivery delivery)
     {
-        if (delivery.Lane == DeliveryLane.Reliable)
+        if (delivery.Space == SequenceSpace.Reliable)
         {
             _messages.Remove(delivery);
         }
@@ -103,11 +103,11 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
     {
         while (_waiting.TryPeek(out delivery!))
         {
-            if (delivery.IsOver)
+            if (delivery.HasEnded)
             {
                 _waiting.Dequeue();
             }
-            else if (HasRoom())
+            else if (HasWindowSpace())
             {
                 Start(_waiting.Dequeue());
                 return true;
@@ -126,13 +126,13 @@ internal sealed class OutgoingPeer(NodeInstance instance, ulong lastSequence)
     /// finished. Older messages need no check, because earlier calls checked them. For the first 1024 messages, the subtraction wraps around to an unused
     /// number.
     /// </summary>
-    private bool HasRoom() =>
-        _messages.Find(_last[(int)DeliveryLane.Reliable] + 1 - DeliveryWindow.Size) is null;
+    private bool HasWindowSpace() =>
+        _messages.Find(_lastSequences[(int)SequenceSpace.Reliable] + 1 - DeliveryWindow.Size) is null;
 
     private void Start(PendingDelivery delivery)
     {
-        delivery.Sequence = Next(delivery.Lane);
-        if (delivery.Lane == DeliveryLane.Reliable)
+        delivery.Sequence = NextSequence(delivery.Space);
+        if (delivery.Space == SequenceSpace.Reliable)
         {
             _messages.Add(delivery);
         }

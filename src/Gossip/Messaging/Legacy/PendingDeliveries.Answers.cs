@@ -18,8 +18,8 @@ internal sealed partial class PendingDeliveries
         lock (_gate)
         {
             if (!_peers.TryGetValue(from.Id, out var peer)
-                || (delivery = peer.Find(DeliveryLane.Request, fields.Address.Sequence)) is null
-                || fields.IsOtherLife == (peer.Instance == from))
+                || (delivery = peer.Find(SequenceSpace.Request, fields.Address.Sequence)) is null
+                || fields.IsWrongGeneration == (peer.Instance == from))
             {
                 return;
             }
@@ -33,7 +33,7 @@ internal sealed partial class PendingDeliveries
         List<PendingDelivery> ended = [];
         lock (_gate)
         {
-            if (!_peers.TryGetValue(from.Id, out var peer) || fields.IsOtherLife == (peer.Instance == from))
+            if (!_peers.TryGetValue(from.Id, out var peer) || fields.IsWrongGeneration == (peer.Instance == from))
             {
                 return;
             }
@@ -41,10 +41,10 @@ internal sealed partial class PendingDeliveries
             var first = fields.Address.Sequence;
             for (var sequence = first; sequence - first < (ulong)fields.Count; sequence++)
             {
-                if (peer.Find(DeliveryLane.Reliable, sequence) is { } delivery)
+                if (peer.Find(SequenceSpace.Reliable, sequence) is { } delivery)
                 {
                     Remove(delivery);
-                    delivery.Conclude();
+                    delivery.MarkEnded();
                     ended.Add(delivery);
                 }
             }
@@ -56,7 +56,7 @@ internal sealed partial class PendingDeliveries
         Transmit();
         foreach (var delivery in ended)
         {
-            delivery.Tell(OutcomeOf(delivery, fields, answer)); // outside the lock, so that sending threads are not held up
+            delivery.ReportResult(OutcomeOf(delivery, fields, answer)); // outside the lock, so that sending threads are not held up
         }
     }
 
@@ -65,12 +65,12 @@ internal sealed partial class PendingDeliveries
     /// then <see cref="SendOutcome.Left"/>.
     /// </summary>
     private static Answer OutcomeOf(PendingDelivery delivery, in AnswerFields fields, in Answer answer) =>
-        fields.IsOtherLife && delivery.Attempts - delivery.Failures > 1 ? Gone : answer;
+        fields.IsWrongGeneration && delivery.Attempts - delivery.Failures > 1 ? MemberLeftAnswer : answer;
 
     /// <summary>Handles a transmission that did not reach the network. The next attempt follows soon, because no answer can arrive.</summary>
-    public void OnFailure(NodeInstance target, DeliveryLane lane, ulong sequence)
+    public void OnFailure(NodeInstance target, SequenceSpace space, ulong sequence)
     {
-        NoteFailure(target, lane, sequence);
+        RecordFailure(target, space, sequence);
         Transmit();
     }
 
@@ -78,22 +78,22 @@ internal sealed partial class PendingDeliveries
     /// Like <see cref="OnFailure"/>, but without starting other transmissions. The transmitting thread calls this method, and starts those transmissions
     /// later. Otherwise, the method calls would nest one level deeper for each peer that fails.
     /// </summary>
-    private void NoteFailure(NodeInstance target, DeliveryLane lane, ulong sequence)
+    private void RecordFailure(NodeInstance target, SequenceSpace space, ulong sequence)
     {
-        PendingDelivery? vain = null;
+        PendingDelivery? unreachable = null;
         lock (_gate)
         {
-            if (_peers.TryGetValue(target.Id, out var peer) && peer.Instance == target && peer.Find(lane, sequence) is { } delivery)
+            if (_peers.TryGetValue(target.Id, out var peer) && peer.Instance == target && peer.Find(space, sequence) is { } delivery)
             {
                 delivery.Failures++;
                 _due.Schedule(delivery, _due.Now, RetrySchedule.AfterFailure(delivery.Attempts));
-                vain = delivery.IsVain ? delivery : null;
+                unreachable = delivery.ShouldFailFast ? delivery : null;
             }
         }
 
-        if (vain is not null)
+        if (unreachable is not null)
         {
-            Conclude(vain, new Answer(SendOutcome.Unreachable, $"no connection in {vain.Attempts} attempts"));
+            EndWithoutTransmitting(unreachable, new Answer(SendOutcome.Unreachable, $"no connection in {unreachable.Attempts} attempts"));
         }
     }
 }

@@ -10,7 +10,7 @@ namespace Gossip.Messaging;
 /// </remarks>
 internal sealed partial class PendingDeliveries
 {
-    private readonly Queue<OutgoingPeer> _idlePeers = new(); // peers with queued transmissions that no thread is sending yet
+    private readonly Queue<OutgoingPeer> _peersToTransmit = new(); // peers with queued transmissions that no thread is sending yet
 
     /// <summary>
     /// Starts sending to all peers that have queued transmissions. If no other message to the peer awaits an answer, this thread sends, because waking another
@@ -18,21 +18,21 @@ internal sealed partial class PendingDeliveries
     /// </summary>
     private void Transmit()
     {
-        while (_idlePeers.Count > 0) // needs no lock: this thread sees the peers that it added, and other threads handle theirs
+        while (_peersToTransmit.Count > 0) // needs no lock: this thread sees the peers that it added, and other threads handle theirs
         {
             OutgoingPeer? peer;
-            bool isAlone;
+            bool shouldTransmitInline;
             lock (_gate)
             {
-                if (!_idlePeers.TryDequeue(out peer))
+                if (!_peersToTransmit.TryDequeue(out peer))
                 {
                     return;
                 }
 
-                isAlone = peer.Unfinished <= 1;
+                shouldTransmitInline = peer.Unfinished <= 1;
             }
 
-            if (!isAlone || TransmitOnce(peer))
+            if (!shouldTransmitInline || TransmitOnce(peer))
             {
                 _host.Defer(new Transmitter(this, peer));
             }
@@ -74,16 +74,16 @@ internal sealed partial class PendingDeliveries
         var view = _host.View;
         if (IsGone(view, target))
         {
-            batch.ForEach(transmission => Conclude(transmission.Delivery, Gone));
+            batch.ForEach(transmission => EndWithoutTransmitting(transmission.Delivery, MemberLeftAnswer));
             return;
         }
 
-        var endpoint = view.Find(target.Id) is { } member ? member.Endpoint : NodeEndpoint.Nowhere;
-        for (var rest = (ReadOnlySpan<Transmission>)CollectionsMarshal.AsSpan(batch); !rest.IsEmpty;)
+        var endpoint = view.Find(target.Id) is { } member ? member.Endpoint : NodeEndpoint.NotListening;
+        for (var remaining = (ReadOnlySpan<Transmission>)CollectionsMarshal.AsSpan(batch); !remaining.IsEmpty;)
         {
-            var together = EnvelopeTransmitter.CountTogether(rest);
-            TryTransmit(endpoint, target, rest[..together]);
-            rest = rest[together..];
+            var count = EnvelopeTransmitter.CountForNextFrame(remaining);
+            TransmitFrame(endpoint, target, remaining[..count]);
+            remaining = remaining[count..];
         }
 
         _transmitter.Flush(endpoint);
@@ -92,11 +92,11 @@ internal sealed partial class PendingDeliveries
     /// <summary>
     /// Sends transmissions that share a frame. An exception fails only these transmissions, so that the ones queued behind them are still sent.
     /// </summary>
-    private void TryTransmit(in NodeEndpoint endpoint, NodeInstance target, ReadOnlySpan<Transmission> together)
+    private void TransmitFrame(in NodeEndpoint endpoint, NodeInstance target, ReadOnlySpan<Transmission> transmissions)
     {
         try
         {
-            if (_transmitter.TryHoldFrame(endpoint, target, together))
+            if (_transmitter.TryQueueFrame(endpoint, target, transmissions))
             {
                 return;
             }
@@ -106,9 +106,9 @@ internal sealed partial class PendingDeliveries
             _host.Logger.TransmissionFailed(target, error);
         }
 
-        foreach (var transmission in together)
+        foreach (var transmission in transmissions)
         {
-            NoteFailure(target, transmission.Delivery.Lane, transmission.Address.Sequence);
+            RecordFailure(target, transmission.Delivery.Space, transmission.Address.Sequence);
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed partial class PendingDeliveries
     {
         if (delivery.Attempts++ == 0)
         {
-            if (!delivery.IsOfLibrary)
+            if (!delivery.IsLibraryRequest)
             {
                 _counters.CountSent();
             }
@@ -129,13 +129,13 @@ internal sealed partial class PendingDeliveries
             _counters.CountRetry();
         }
 
-        _due.Schedule(delivery, now, RetrySchedule.AfterSilence(delivery.Attempts, delivery.Body.Length, delivery.Timeout));
+        _due.Schedule(delivery, now, RetrySchedule.AfterNoAnswer(delivery.Attempts, delivery.Body.Length, delivery.Timeout));
         var peer = delivery.Peer!;
         peer.Outbox.Add(new Transmission(delivery, peer.AddressOf(delivery), delivery.Body));
         if (!peer.IsTransmitting)
         {
             peer.IsTransmitting = true;
-            _idlePeers.Enqueue(peer);
+            _peersToTransmit.Enqueue(peer);
         }
     }
 

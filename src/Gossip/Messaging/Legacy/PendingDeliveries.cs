@@ -17,21 +17,21 @@ internal sealed partial class PendingDeliveries
     private readonly int _capacity;
     private readonly OverflowQueue _overflow;
     private readonly DueQueue _due;
-    private ulong _lastForgotten;
+    private ulong _highestForgottenSequence;
     private ulong _lastBroadcast;
     private int _count;
     private bool _closed;
     private TaskCompletionSource? _idle;
 
-    public PendingDeliveries(IMessagingHost host, EnvelopeTransmitter transmitter, PayloadFormats formats, MessagingCounters counters, int capacity, int droppable)
+    public PendingDeliveries(IMessagingHost host, EnvelopeTransmitter transmitter, PayloadFormats formats, MessagingCounters counters, int capacity, int maxDroppable)
     {
         _host = host;
         _transmitter = transmitter;
         _formats = formats;
         _counters = counters;
         _capacity = capacity;
-        _overflow = new OverflowQueue(droppable);
-        _due = new DueQueue(host.TimeProvider, RetrySchedule.AfterSilence(1), _ => OnDue());
+        _overflow = new OverflowQueue(maxDroppable);
+        _due = new DueQueue(host.TimeProvider, RetrySchedule.AfterNoAnswer(1), _ => OnDue());
     }
 
     public int Count
@@ -68,15 +68,15 @@ internal sealed partial class PendingDeliveries
     /// Assigns a sequence number to a best-effort message. Also gets the cached result for a successful send to this target alone. Returns false when a later
     /// generation of the target is known.
     /// </summary>
-    public bool TryNumber(NodeInstance target, DeliveryLane lane, out ulong sequence, [NotNullWhen(true)] out SendResult? sent)
+    public bool TryAssignSequence(NodeInstance target, SequenceSpace space, out ulong sequence, [NotNullWhen(true)] out SendResult? sent)
     {
         lock (_gate)
         {
-            var found = TryPeer(target, out var peer);
-            sequence = found ? peer!.Next(lane) : 0;
-            sent = found ? peer!.Sent : null;
+            var found = TryGetOrCreatePeer(target, out var peer);
+            sequence = found ? peer!.NextSequence(space) : 0;
+            sent = found ? peer!.SentResult : null;
             StartWaiting(); // TryGetOrCreatePeer may have ended the deliveries to an earlier generation, which makes room
-            if (_idlePeers.Count == 0)
+            if (_peersToTransmit.Count == 0)
             {
                 return found;
             }
@@ -86,7 +86,7 @@ internal sealed partial class PendingDeliveries
         return sent is not null;
     }
 
-    public ulong NumberBroadcast() => Interlocked.Increment(ref _lastBroadcast);
+    public ulong NextBroadcastSequence() => Interlocked.Increment(ref _lastBroadcast);
 
     /// <summary>Starts a delivery now, or when there is room. The delivery always reports a result, even if it cannot start.</summary>
     public void Begin(PendingDelivery delivery, QueueFullMode whenFull)
@@ -125,11 +125,11 @@ internal sealed partial class PendingDeliveries
     }
 
     /// <summary>Ends a delivery that its caller has cancelled.</summary>
-    public void Abandon(PendingDelivery delivery, CancellationToken givenUpBy = default)
+    public void Abandon(PendingDelivery delivery, CancellationToken cancelledBy = default)
     {
         lock (_gate)
         {
-            delivery.GivenUpBy = givenUpBy;
+            delivery.CancelledBy = cancelledBy;
         }
 
         End(delivery, new Answer(SendOutcome.TimedOut));
@@ -142,12 +142,12 @@ internal sealed partial class PendingDeliveries
         {
             foreach (var peer in _peers.Values.Where(peer => peer.IsIdle && view.Find(peer.Instance.Id) is null && _host.Clients.Find(peer.Instance.Id) != peer.Instance).ToArray())
             {
-                Forget(peer, Gone);
+                Forget(peer, MemberLeftAnswer);
             }
 
             foreach (var peer in _peers.Values.Where(peer => IsGone(view, peer.Instance)).ToArray())
             {
-                Forget(peer, Gone);
+                Forget(peer, MemberLeftAnswer);
             }
 
             StartWaiting();
@@ -186,7 +186,7 @@ internal sealed partial class PendingDeliveries
         }
     }
 
-    private static Answer Gone { get; } = new(SendOutcome.Left, "the member left, died or restarted");
+    private static Answer MemberLeftAnswer { get; } = new(SendOutcome.Left, "the member left, died or restarted");
 
     private void OnDue()
     {
@@ -202,7 +202,7 @@ internal sealed partial class PendingDeliveries
             {
                 if (now >= delivery.Deadline)
                 {
-                    Remove(delivery, TooLate(delivery));
+                    Remove(delivery, CreateTimeoutAnswer(delivery));
                     StartWaiting(delivery.Target);
                     StartWaiting();
                 }
@@ -222,24 +222,24 @@ internal sealed partial class PendingDeliveries
         Transmit();
     }
 
-    private static Answer TooLate(PendingDelivery delivery) =>
-        delivery.Waiting is not null ? new Answer(SendOutcome.TimedOut, $"{Refusal.TooManyPending}; timed out after {delivery.Timeout}")
+    private static Answer CreateTimeoutAnswer(PendingDelivery delivery) =>
+        delivery.OverflowNode is not null ? new Answer(SendOutcome.TimedOut, $"{Refusal.TooManyPending}; timed out after {delivery.Timeout}")
             : delivery.Attempts > 0 && delivery.Failures >= delivery.Attempts
             ? new Answer(SendOutcome.Unreachable, $"no connection within {delivery.Timeout}")
             : new Answer(SendOutcome.TimedOut, $"no answer within {delivery.Timeout}");
 
     private void End(PendingDelivery delivery, in Answer answer)
     {
-        Conclude(delivery, answer);
+        EndWithoutTransmitting(delivery, answer);
         Transmit();
     }
 
     /// <summary>Ends a delivery and starts waiting deliveries if that makes room. The caller must then call <see cref="Transmit()"/>.</summary>
-    private void Conclude(PendingDelivery delivery, in Answer answer)
+    private void EndWithoutTransmitting(PendingDelivery delivery, in Answer answer)
     {
         lock (_gate)
         {
-            if (delivery.IsOver)
+            if (delivery.HasEnded)
             {
                 return;
             }
@@ -256,7 +256,7 @@ internal sealed partial class PendingDeliveries
     /// Finds or creates the peer for a target. A new generation proves that the previous generation has stopped, so the deliveries to the previous generation
     /// end. Returns false when a later generation than <paramref name="target"/> is known.
     /// </summary>
-    private bool TryPeer(NodeInstance target, [NotNullWhen(true)] out OutgoingPeer? peer)
+    private bool TryGetOrCreatePeer(NodeInstance target, [NotNullWhen(true)] out OutgoingPeer? peer)
     {
         if (_peers.TryGetValue(target.Id, out peer))
         {
@@ -265,11 +265,11 @@ internal sealed partial class PendingDeliveries
                 return peer.Instance == target;
             }
 
-            Forget(peer, Gone);
+            Forget(peer, MemberLeftAnswer);
         }
 
         // A forgotten peer can return, for example after a partition. Numbering starts above all forgotten numbers, so that none is reused.
-        peer = new OutgoingPeer(target, _lastForgotten);
+        peer = new OutgoingPeer(target, _highestForgottenSequence);
         _peers.Add(target.Id, peer);
         return true;
     }
@@ -278,21 +278,21 @@ internal sealed partial class PendingDeliveries
     {
         foreach (var delivery in peer.Deliveries.ToArray())
         {
-            if (!delivery.IsOver)
+            if (!delivery.HasEnded)
             {
                 Remove(delivery, answer);
             }
         }
 
-        _lastForgotten = Math.Max(_lastForgotten, peer.LastSequence);
+        _highestForgottenSequence = Math.Max(_highestForgottenSequence, peer.LastSequence);
         _peers.Remove(peer.Instance.Id);
     }
 
     private void Start(PendingDelivery delivery, TimeSpan now)
     {
-        if (!TryPeer(delivery.Target, out var peer))
+        if (!TryGetOrCreatePeer(delivery.Target, out var peer))
         {
-            delivery.End(Gone);
+            delivery.End(MemberLeftAnswer);
             return;
         }
 
@@ -317,7 +317,7 @@ internal sealed partial class PendingDeliveries
     private void Remove(PendingDelivery delivery)
     {
         _due.Remove(delivery);
-        if (delivery.Waiting is not null)
+        if (delivery.OverflowNode is not null)
         {
             _overflow.Remove(delivery);
             return;

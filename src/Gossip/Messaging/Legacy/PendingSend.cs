@@ -3,8 +3,8 @@ using System.Threading.Tasks.Sources;
 namespace Gossip.Messaging;
 
 /// <summary>A reliable message to one target, and the source of the task that its sender awaits. Using one object for both saves an allocation.</summary>
-internal sealed class PendingSend(NodeInstance target, ReadOnlyMemory<byte> body, TimeSpan timeout, bool endsEarly)
-    : PendingDelivery(target, DeliveryLane.Reliable, body, timeout, endsEarly), IValueTaskSource<SendResult>
+internal sealed class PendingSend(NodeInstance target, ReadOnlyMemory<byte> body, TimeSpan timeout, bool failsFast)
+    : PendingDelivery(target, SequenceSpace.Reliable, body, timeout, failsFast), IValueTaskSource<SendResult>
 {
     private ManualResetValueTaskSourceCore<SendResult> _result = new() { RunContinuationsAsynchronously = true };
     private PendingDeliveries? _owner;
@@ -16,7 +16,7 @@ internal sealed class PendingSend(NodeInstance target, ReadOnlyMemory<byte> body
         if (cancellationToken.CanBeCanceled)
         {
             _owner = owner;
-            _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((PendingSend)state!).GiveUp(token), this);
+            _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((PendingSend)state!).Cancel(token), this);
             Interlocked.MemoryBarrier();
             if (_result.GetStatus(_result.Version) != ValueTaskSourceStatus.Pending)
             {
@@ -34,18 +34,18 @@ internal sealed class PendingSend(NodeInstance target, ReadOnlyMemory<byte> body
     void IValueTaskSource<SendResult>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _result.OnCompleted(continuation, state, token, flags);
 
-    public override void Tell(in Answer answer)
+    public override void ReportResult(in Answer answer)
     {
-        if (GivenUpBy.IsCancellationRequested)
+        if (CancelledBy.IsCancellationRequested)
         {
-            _result.SetException(new OperationCanceledException(GivenUpBy));
+            _result.SetException(new OperationCanceledException(CancelledBy));
             return;
         }
 
-        _result.SetResult(answer.Outcome == SendOutcome.Handled ? Peer!.Handled : new SendResult([new TargetResult(Target, answer.Outcome, answer.Error)]));
+        _result.SetResult(answer.Outcome == SendOutcome.Handled ? Peer!.HandledResult : new SendResult([new TargetResult(Target, answer.Outcome, answer.Error)]));
         Interlocked.MemoryBarrier();
         _cancellation.Unregister(); // does not wait for a running callback, unlike Dispose
     }
 
-    private void GiveUp(CancellationToken token) => _owner!.Abandon(this, token);
+    private void Cancel(CancellationToken token) => _owner!.Abandon(this, token);
 }

@@ -21,5 +21,5 @@ internal sealed class InboundPipeline
         ImmutableArray<Chain<MessageMiddleware>.Entry> entries, int index, MessageHandler handler, MessageContext context, CancellationToken cancellationToken) =>
         index == entries.Length
             ? handler(context, cancellationToken)
-            : entries[index].Middleware(context, (next, token) => RunFromAsync(entries, index + 1, handler, next, token), cancellationToken);
+            : entries[index].Middleware(context, (nextContext, token) => RunFromAsync(entries, index + 1, handler, nextContext, token), cancellationToken);
 }

@@ -29,7 +29,7 @@ public static class MiddlewareExtensions
         ArgumentNullException.ThrowIfNull(isAllowed);
         MessageTypeNumber.Checked(type);
         return messages.Use((context, next, cancellationToken) =>
-            context.Type != type || context.Verb == MessageVerb.Stream || isAllowed(context, messages.Find(context.Sender))
+            context.Type != type || context.Verb == MessageVerb.Stream || isAllowed(context, messages.FindMember(context.Sender))
                 ? next(context, cancellationToken)
                 : throw new UnauthorizedAccessException($"Messages of type {type} are not allowed from {context.Sender}."));
     }
@@ -146,13 +146,13 @@ public static class MiddlewareExtensions
                 return await next(context, cancellationToken).ConfigureAwait(false); // streams are exempt, because they may stay open indefinitely
             }
 
-            using var timer = new CancellationTokenSource(limit, messages.Time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
+            using var timeoutCts = new CancellationTokenSource(limit, messages.Time);
+            using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token, cancellationToken);
             try
             {
-                return await next(context, either.Token).ConfigureAwait(false);
+                return await next(context, linkedCts.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException error) when (timer.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            catch (OperationCanceledException error) when (timeoutCts.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
                 throw new TimeoutException($"The handler of message type {context.Type} took longer than {limit}. Make the handler faster, or raise the limit of LimitTime.", error);
             }

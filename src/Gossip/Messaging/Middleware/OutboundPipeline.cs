@@ -18,5 +18,5 @@ internal sealed class OutboundPipeline
         ImmutableArray<Chain<OutboundMiddleware>.Entry> entries, int index, OutboundMessage message, OutboundNext send, CancellationToken cancellationToken) =>
         index == entries.Length
             ? send(message, cancellationToken)
-            : entries[index].Middleware(message, (next, token) => RunFromAsync(entries, index + 1, next, send, token), cancellationToken);
+            : entries[index].Middleware(message, (nextMessage, token) => RunFromAsync(entries, index + 1, nextMessage, send, token), cancellationToken);
 }

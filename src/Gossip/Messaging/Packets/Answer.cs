@@ -12,8 +12,8 @@ internal readonly record struct Answer(SendOutcome Outcome, string? Error = null
 
     public static Answer Failed(Exception error) => new(
         SendOutcome.Failed,
-        MessageLimits.Cut(UntrustedText.Clean(error.Message), MessageLimits.MaxErrorBytes),
-        MessageLimits.Cut(error.GetType().FullName ?? error.GetType().Name, MessageLimits.MaxErrorTypeBytes));
+        MessageLimits.Truncate(UntrustedText.Clean(error.Message), MessageLimits.MaxErrorBytes),
+        MessageLimits.Truncate(error.GetType().FullName ?? error.GetType().Name, MessageLimits.MaxErrorTypeBytes));
 }
 
 /// <summary>
@@ -23,35 +23,35 @@ internal readonly record struct Answer(SendOutcome Outcome, string? Error = null
 internal static class Refusal
 {
     /// <summary>The target has restarted: the message was addressed to a different generation. Senders compare this text, so it must not change.</summary>
-    public const string Generation = "generation";
+    public const string WrongGeneration = "generation";
 
     /// <summary>The target has no queue space. A sender retries a refused part of a large message only on exactly this text, so it must not change.</summary>
     public const string Overloaded = "overloaded";
 
-    public const string QueueFullThere = $"{Overloaded}: the target's handler queue is full (MessagingOptions.HandlerQueue)";
-    public const string BytesFullThere = $"{Overloaded}: the target's buffer for received messages is full (MessagingOptions.HandlerBytes)";
+    public const string TargetQueueFull = $"{Overloaded}: the target's handler queue is full (MessagingOptions.HandlerQueue)";
+    public const string TargetBufferFull = $"{Overloaded}: the target's buffer for received messages is full (MessagingOptions.HandlerBytes)";
     public const string Stopping = "stopping";
 
     // Senders recognize the next two reasons by their prefix (see IsUnknownEncoding), so these texts must not change.
-    public const string Codec = "unknown codec";
-    public const string Compression = "unknown compression";
+    public const string UnknownCodecPrefix = "unknown codec";
+    public const string UnknownCompressionPrefix = "unknown compression";
 
     public const string Malformed = "the compressed payload is malformed";
-    public const string Inflated = "the decompressed payload would have"; // the size and the limit are appended
+    public const string DecompressedTooLargePrefix = "the decompressed payload would have"; // the size and the limit are appended
     public const string Expired = "expired in the target's handler queue: check MessagingOptions.HandlerConcurrency and HandlerOptions.MaxConcurrency";
     public const string TooOld = "too old for the target to tell whether it is a duplicate";
     public const string QueueFull = "the member receives more slowly than this node sends, so the send queue (8 MiB) is full";
     public const string Dropped = "dropped for a newer message: too many messages to this member were waiting (MessagingOptions.SendQueue)";
-    public const string Parts = "some parts of the large payload are missing";
+    public const string MissingParts = "some parts of the large payload are missing";
     public const string TooManyPending = "this node is at its limit of unfinished sends (MessagingOptions.MaxPending)";
 
-    public static string UnknownCodec(int id) => $"{Codec} {id}: add it to GossipOptions.MessageTypes on every node that may receive it, or use another codec";
+    public static string UnknownCodec(int id) => $"{UnknownCodecPrefix} {id}: add it to GossipOptions.MessageTypes on every node that may receive it, or use another codec";
 
-    public static string UnknownCompression(int id) => $"{Compression} {id}: add it to MessagingOptions.Compressors on every node";
+    public static string UnknownCompression(int id) => $"{UnknownCompressionPrefix} {id}: add it to MessagingOptions.Compressors on every node";
 
     /// <summary>Whether the reason is an unknown codec or compression. A retry cannot succeed until the missing codec or compressor is added.</summary>
-    public static bool IsOfEncoding(string? reason) =>
-        reason is not null && (reason.StartsWith(Codec, StringComparison.Ordinal) || reason.StartsWith(Compression, StringComparison.Ordinal));
+    public static bool IsUnknownEncoding(string? reason) =>
+        reason is not null && (reason.StartsWith(UnknownCodecPrefix, StringComparison.Ordinal) || reason.StartsWith(UnknownCompressionPrefix, StringComparison.Ordinal));
 }
 
 /// <summary>
@@ -95,8 +95,8 @@ internal ref struct AnswerFields
     public readonly int Count => Math.Max(1, _count);
 
     /// <summary>Whether the target refused the message because it was addressed to a different generation, which means that the target has restarted.</summary>
-    public readonly bool IsOtherLife =>
-        (SendOutcome)_outcome == SendOutcome.Refused && System.Text.Ascii.Equals(_error, Refusal.Generation);
+    public readonly bool IsWrongGeneration =>
+        (SendOutcome)_outcome == SendOutcome.Refused && System.Text.Ascii.Equals(_error, Refusal.WrongGeneration);
 
     public static bool TryRead(ReadOnlySpan<byte> source, out AnswerFields answer)
     {
@@ -104,7 +104,7 @@ internal ref struct AnswerFields
         var reader = new WireReader(source);
         while (reader.Next())
         {
-            if (answer._address.TryTake(ref reader))
+            if (answer._address.TryReadField(ref reader))
             {
                 continue;
             }
@@ -158,19 +158,19 @@ internal ref struct AnswerFields
         if (kind == MessageKind.Reply && (SendOutcome)_outcome == SendOutcome.Handled)
         {
             var parts = new PartList(_partsId, _partsCount);
-            if (formats.Check(_codec, _compression) is { } unknown)
+            if (formats.FindRefusal(_codec, _compression) is { } unknown)
             {
                 store.Drop(from, parts);
                 return Answer.Refused(unknown);
             }
 
-            byte[]? whole = null;
-            if (!parts.IsEmpty && !store.TryTake(from, parts, _payload, out whole))
+            byte[]? reassembled = null;
+            if (!parts.IsEmpty && !store.TryReassemble(from, parts, _payload, out reassembled))
             {
-                return Answer.Refused(Refusal.Parts);
+                return Answer.Refused(Refusal.MissingParts);
             }
 
-            return formats.TryOpen(_codec, _compression, _payload, whole, out var reply, out var refusal) ? new Answer(SendOutcome.Handled, Reply: reply) : Answer.Refused(refusal);
+            return formats.TryDecode(_codec, _compression, _payload, reassembled, out var reply, out var refusal) ? new Answer(SendOutcome.Handled, Reply: reply) : Answer.Refused(refusal);
         }
 
         return new Answer((SendOutcome)_outcome, Text(_error), Text(_errorType));
@@ -198,7 +198,7 @@ internal ref struct AnswerFields
         if (answer.Outcome == SendOutcome.Handled)
         {
             writer.Number(CodecField, (int)answer.Reply.Kind);
-            writer.Number(CompressionField, answer.Reply.Compression);
+            writer.Number(CompressionField, answer.Reply.CompressorId);
             writer.Bytes(PayloadField, answer.Reply.Encoded.Span);
             writer.Number(PartsIdField, answer.Parts.Id);
             writer.Number(PartsCountField, answer.Parts.Count);

@@ -22,17 +22,17 @@ internal static class DataPacket
     }
 
     /// <summary>Appends a message to a packet. Returns the number of bytes written.</summary>
-    public static int AppendEnvelope(Span<byte> rest, in DeliveryAddress address, ReadOnlySpan<byte> body)
+    public static int AppendEnvelope(Span<byte> destination, in DeliveryAddress address, ReadOnlySpan<byte> body)
     {
         // The length is known before the body is written, so a large body need not be moved to make room for its length.
         Span<byte> prefix = stackalloc byte[DeliveryAddress.MaxSize];
-        var start = new WireWriter(prefix);
-        address.Write(ref start);
+        var prefixWriter = new WireWriter(prefix);
+        address.Write(ref prefixWriter);
 
-        var writer = new WireWriter(rest);
+        var writer = new WireWriter(destination);
         writer.Key((int)MessageKind.Envelope, WireType.Bytes);
-        writer.Varint((ulong)(start.Position + body.Length));
-        writer.Raw(start.Written);
+        writer.Varint((ulong)(prefixWriter.Position + body.Length));
+        writer.Raw(prefixWriter.Written);
         writer.Raw(body);
         return writer.Position;
     }
@@ -47,9 +47,9 @@ internal static class DataPacket
     /// Appends a receipt (the acknowledgement of a reliable message) or a reply to a packet. Returns the number of bytes written. A receipt can cover
     /// <paramref name="count"/> consecutive messages, starting at the sequence number in <paramref name="address"/>.
     /// </summary>
-    public static int AppendAnswer(Span<byte> rest, MessageKind kind, in DeliveryAddress address, in Answer answer, int count = 1)
+    public static int AppendAnswer(Span<byte> destination, MessageKind kind, in DeliveryAddress address, in Answer answer, int count = 1)
     {
-        var writer = new WireWriter(rest);
+        var writer = new WireWriter(destination);
         var mark = writer.Begin((int)kind);
         AnswerFields.Write(ref writer, kind, address, answer, count);
         writer.End(mark);
@@ -63,9 +63,9 @@ internal static class DataPacket
     }
 
     /// <summary>Appends the cancellation of a request to a packet. Returns the number of bytes written.</summary>
-    public static int AppendCancel(Span<byte> rest, in DeliveryAddress address)
+    public static int AppendCancel(Span<byte> destination, in DeliveryAddress address)
     {
-        var writer = new WireWriter(rest);
+        var writer = new WireWriter(destination);
         var mark = writer.Begin((int)MessageKind.Cancel);
         address.Write(ref writer);
         writer.End(mark);

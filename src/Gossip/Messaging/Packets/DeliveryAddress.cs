@@ -39,7 +39,7 @@ internal struct DeliveryAddress(NodeInstance target, ulong sequence, ulong ahead
         var reader = new WireReader(source);
         while (reader.Next())
         {
-            _ = address.TryTake(ref reader);
+            _ = address.TryReadField(ref reader);
         }
 
         return !reader.Malformed;
@@ -58,7 +58,7 @@ internal struct DeliveryAddress(NodeInstance target, ulong sequence, ulong ahead
     }
 
     /// <summary>Reads the reader's current field if it belongs to the address. Returns false for any other field.</summary>
-    public bool TryTake(ref WireReader reader)
+    public bool TryReadField(ref WireReader reader)
     {
         switch (reader.Field)
         {

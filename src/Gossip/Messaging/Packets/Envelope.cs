@@ -105,7 +105,7 @@ internal ref struct Envelope
         writer.Number(ModeField, (int)mode);
         writer.Number(TypeField, type);
         writer.Number(CodecField, (int)payload.Kind);
-        writer.Number(CompressionField, payload.Compression);
+        writer.Number(CompressionField, payload.CompressorId);
         writer.Fixed64(CreatedField, (ulong)created.UtcTicks);
         MessageHeaders.Write(ref writer, HeaderField, headers);
         writer.Bytes(PayloadField, payload.Encoded.Span);
@@ -122,12 +122,12 @@ internal ref struct Envelope
     public static void WriteShort(ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout)
     {
         var milliseconds = timeout == MessageLimits.DefaultTimeout ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds);
-        writer.Varint((ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(type) + SizeOf((int)payload.Kind) + SizeOf(payload.Compression) + SizeOf(milliseconds)
+        writer.Varint((ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(type) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId) + SizeOf(milliseconds)
             + (created == 0 ? 0 : 1 + sizeof(ulong)) + 1 + WireWriter.SizeOfVarint((ulong)payload.Size) + payload.Size));
         writer.Number(ModeField, mode == MessageMode.Request ? (int)mode : 0);
         writer.Number(TypeField, type);
         writer.Number(CodecField, (int)payload.Kind);
-        writer.Number(CompressionField, payload.Compression);
+        writer.Number(CompressionField, payload.CompressorId);
         writer.Number(TimeoutField, milliseconds);
         if (created != 0)
         {
@@ -140,35 +140,35 @@ internal ref struct Envelope
     }
 
     /// <summary>
-    /// Reads a message in the short form. The enclosing frame or datagram supplies the sequence number (<paramref name="call"/>), and the defaults for the
+    /// Reads a message in the short form. The enclosing frame or datagram supplies the sequence number (<paramref name="sequence"/>), and the defaults for the
     /// mode and the creation time.
     /// </summary>
-    public static bool TryReadShort(ReadOnlySpan<byte> source, MessageMode mode, ulong call, ulong created, out Envelope envelope)
+    public static bool TryReadShort(ReadOnlySpan<byte> source, MessageMode mode, ulong sequence, ulong created, out Envelope envelope)
     {
         envelope = default;
         envelope._mode = (int)mode;
         envelope._created = created;
-        envelope._address = new DeliveryAddress(default, call);
-        return TryFillPlain(source, ref envelope) ? envelope.IsSensible : TryFill(source, ref envelope) && envelope.Address.Sequence == call;
+        envelope._address = new DeliveryAddress(default, sequence);
+        return TryParseSimple(source, ref envelope) ? envelope.IsValid : TryParse(source, ref envelope) && envelope.Address.Sequence == sequence;
     }
 
     /// <summary>Whether the first field of a message is the given type number. Only numbers below 16 384 are recognised.</summary>
-    public static bool StartsWithType(ReadOnlySpan<byte> source, int type) => TryTakeSmall(ref source, TypeField, WireType.Varint, out var found) && found == type;
+    public static bool StartsWithType(ReadOnlySpan<byte> source, int type) => TryReadSmallField(ref source, TypeField, WireType.Varint, out var found) && found == type;
 
     public static bool TryRead(ReadOnlySpan<byte> source, out Envelope envelope)
     {
         envelope = default;
-        return TryFill(source, ref envelope);
+        return TryParse(source, ref envelope);
     }
 
     /// <summary>
-    /// The fast path for the most common message, which has only a type, a codec and a payload. It takes a third of the time of <see cref="TryFill"/>.
+    /// The fast path for the most common message, which has only a type, a codec and a payload. It takes a third of the time of <see cref="TryParse"/>.
     /// </summary>
-    private static bool TryFillPlain(ReadOnlySpan<byte> source, ref Envelope envelope)
+    private static bool TryParseSimple(ReadOnlySpan<byte> source, ref Envelope envelope)
     {
-        if (!TryTakeSmall(ref source, TypeField, WireType.Varint, out var type)
-            || !TryTakeSmall(ref source, CodecField, WireType.Varint, out var codec)
-            || !TryTakeSmall(ref source, PayloadField, WireType.Bytes, out var length)
+        if (!TryReadSmallField(ref source, TypeField, WireType.Varint, out var type)
+            || !TryReadSmallField(ref source, CodecField, WireType.Varint, out var codec)
+            || !TryReadSmallField(ref source, PayloadField, WireType.Bytes, out var length)
             || length != source.Length)
         {
             return false;
@@ -181,27 +181,27 @@ internal ref struct Envelope
 
     /// <summary>Consumes a field's key, and the varint of one or two bytes after it, from the start of <paramref name="source"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryTakeSmall(scoped ref ReadOnlySpan<byte> source, int field, WireType type, out int value)
+    private static bool TryReadSmallField(scoped ref ReadOnlySpan<byte> source, int field, WireType type, out int value)
     {
-        const int More = 0x80; // the continuation bit of a varint
+        const int ContinuationBit = 0x80; // the continuation bit of a varint
         value = 0;
-        if (source.Length < 3 || source[0] != ((field << WireWriter.WireTypeBits) | (int)type) || (source[1] & source[2] & More) != 0)
+        if (source.Length < 3 || source[0] != ((field << WireWriter.WireTypeBits) | (int)type) || (source[1] & source[2] & ContinuationBit) != 0)
         {
             return false;
         }
 
-        value = source[1] < More ? source[1] : (source[1] - More) + (source[2] * More);
-        source = source[(source[1] < More ? 2 : 3)..];
+        value = source[1] < ContinuationBit ? source[1] : (source[1] - ContinuationBit) + (source[2] * ContinuationBit);
+        source = source[(source[1] < ContinuationBit ? 2 : 3)..];
         return true;
     }
 
-    private static bool TryFill(ReadOnlySpan<byte> source, ref Envelope envelope)
+    private static bool TryParse(ReadOnlySpan<byte> source, ref Envelope envelope)
     {
         envelope._source = source;
         var reader = new WireReader(source);
         while (reader.Next())
         {
-            if (envelope._address.TryTake(ref reader))
+            if (envelope._address.TryReadField(ref reader))
             {
                 continue;
             }
@@ -224,7 +224,7 @@ internal ref struct Envelope
                     reader.Read(ref envelope._created);
                     break;
                 case HeaderField:
-                    envelope._headers.Take(reader.Bytes);
+                    envelope._headers.ValidateAndCount(reader.Bytes);
                     break;
                 case PayloadField when reader.Type == WireType.Bytes:
                     envelope._payload = reader.Bytes;
@@ -243,17 +243,17 @@ internal ref struct Envelope
             }
         }
 
-        return !reader.Malformed && envelope.IsSensible;
+        return !reader.Malformed && envelope.IsValid;
     }
 
-    private readonly bool IsSensible =>
+    private readonly bool IsValid =>
         _address.Sequence != 0
         && _mode is >= (int)MessageMode.BestEffort and <= (int)MessageMode.Request
         && _type <= MessageTypeNumber.Max
         && _created <= (ulong)DateTime.MaxValue.Ticks
         && _payload.Length <= MessageLimits.MaxPayloadSize
         && (_partsCount == 0 || _mode != (int)MessageMode.BestEffort)
-        && _headers.IsSensible;
+        && _headers.IsValid;
 
     public readonly IReadOnlyDictionary<string, string> ReadHeaders() => _headers.Read(_source, HeaderField);
 }

@@ -16,7 +16,7 @@ internal struct MessageHeaders
     private bool _isMalformed;
 
     /// <summary>Whether the headers are well-formed and within the limits.</summary>
-    public readonly bool IsSensible => !_isMalformed && _count <= MessageLimits.MaxHeaders && _bytes <= MessageLimits.MaxHeaderBytes;
+    public readonly bool IsValid => !_isMalformed && _count <= MessageLimits.MaxHeaders && _bytes <= MessageLimits.MaxHeaderBytes;
 
     /// <summary>Writes each header as a repeated field with the number <paramref name="field"/>.</summary>
     public static void Write(ref WireWriter writer, int field, IReadOnlyDictionary<string, string>? headers)
@@ -36,7 +36,7 @@ internal struct MessageHeaders
     }
 
     /// <summary>Validates one header, and counts it towards the limits.</summary>
-    public void Take(ReadOnlySpan<byte> header)
+    public void ValidateAndCount(ReadOnlySpan<byte> header)
     {
         _isMalformed |= !TryRead(header, out var key, out var value);
         _count++;

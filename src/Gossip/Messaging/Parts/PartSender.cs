@@ -1,20 +1,20 @@
 namespace Gossip.Messaging;
 
 /// <summary>Sends one of the library's internal requests to a node, and returns the outcome.</summary>
-internal delegate Task<(NodeInstance Target, Answer Answer)> EngineRequest(
+internal delegate Task<(NodeInstance Target, Answer Answer)> LibraryRequestSender(
     NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken);
 
 /// <summary>
 /// Sends a payload that does not fit in a frame as a series of parts. The caller then sends the message or reply itself, which carries the tail of
 /// the payload. That final message is numbered, ordered, retried and answered like any other, so a large message is also handled only once.
 /// </summary>
-internal sealed class PartSender(EngineRequest request, TimeProvider time)
+internal sealed class PartSender(LibraryRequestSender request, TimeProvider time)
 {
     /// <summary>
     /// The maximum number of parts of one message in flight to a target. It is enough to keep a fast network busy, and leaves room for other
     /// messages.
     /// </summary>
-    private const int AtOnce = 4;
+    private const int MaxPartsInFlight = 4;
 
     /// <summary>The time after which a part is sent again, in case the part or its acknowledgement was lost with a connection.</summary>
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(5);
@@ -22,19 +22,19 @@ internal sealed class PartSender(EngineRequest request, TimeProvider time)
     /// <summary>
     /// The time added to each retry delay. Delays are truncated to milliseconds, so the last delay could otherwise be zero and the loop would spin.
     /// </summary>
-    private static readonly TimeSpan Grain = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(1);
 
     private ulong _lastId;
 
     public static bool IsLarge(in MessagePayload payload) => payload.Size > MessageLimits.MaxPayloadSize;
 
     /// <summary>Determines the parts of a payload. A payload that fits in a frame has none.</summary>
-    public PartList Cut(in MessagePayload payload) =>
+    public PartList CreatePartList(in MessagePayload payload) =>
         IsLarge(payload) ? new PartList(Interlocked.Increment(ref _lastId), (payload.Size - 1) / PartFormat.PartSize) : default;
 
     /// <summary>Gets the tail of the payload, which the message itself carries.</summary>
-    public static MessagePayload EndOf(in MessagePayload payload, PartList list) =>
-        new(payload.Kind, payload.Encoded[(list.Count * PartFormat.PartSize)..], payload.Compression);
+    public static MessagePayload GetTail(in MessagePayload payload, PartList list) =>
+        new(payload.Kind, payload.Encoded[(list.Count * PartFormat.PartSize)..], payload.CompressorId);
 
     /// <summary>
     /// Sends the parts of a payload to one generation of a node. Returns null if all parts arrived, otherwise the outcome of a part that failed.
@@ -42,19 +42,19 @@ internal sealed class PartSender(EngineRequest request, TimeProvider time)
     public async Task<Answer?> SendAsync(NodeInstance to, PartList list, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var start = time.GetTimestamp();
-        Answer? obstacle = null;
+        Answer? failure = null;
         var next = 0;
-        await Task.WhenAll(Enumerable.Range(0, Math.Min(AtOnce, list.Count)).Select(_ => SendSomeAsync())).ConfigureAwait(false);
-        return obstacle;
+        await Task.WhenAll(Enumerable.Range(0, Math.Min(MaxPartsInFlight, list.Count)).Select(_ => RunWorkerAsync())).ConfigureAwait(false);
+        return failure;
 
-        async Task SendSomeAsync()
+        async Task RunWorkerAsync()
         {
-            while (obstacle is null && Interlocked.Increment(ref next) - 1 is var index && index < list.Count)
+            while (failure is null && Interlocked.Increment(ref next) - 1 is var index && index < list.Count)
             {
                 var part = PartFormat.Write(list.Id, index, payload.Span.Slice(index * PartFormat.PartSize, PartFormat.PartSize));
                 if (await SendAsync(to, part, start, timeout, cancellationToken).ConfigureAwait(false) is { } answer)
                 {
-                    obstacle = answer;
+                    failure = answer;
                 }
             }
         }
@@ -66,14 +66,14 @@ internal sealed class PartSender(EngineRequest request, TimeProvider time)
         Answer? last = null;
         for (var attempts = 1; ; attempts++)
         {
-            var rest = timeout - time.GetElapsedTime(start);
-            if (rest <= TimeSpan.Zero)
+            var remaining = timeout - time.GetElapsedTime(start);
+            if (remaining <= TimeSpan.Zero)
             {
                 return last is { Outcome: SendOutcome.Unreachable } ? last
-                    : new Answer(SendOutcome.TimedOut, last is { Outcome: SendOutcome.Refused } ? $"{Refusal.BytesFullThere}; timed out after {timeout}" : $"not all parts of the message arrived within {timeout}");
+                    : new Answer(SendOutcome.TimedOut, last is { Outcome: SendOutcome.Refused } ? $"{Refusal.TargetBufferFull}; timed out after {timeout}" : $"not all parts of the message arrived within {timeout}");
             }
 
-            var (target, answer) = await request(to.Id, PartFormat.Type, part, new RequestOptions { Timeout = rest < RetryTimeout ? rest : RetryTimeout, MayCompress = false }, cancellationToken).ConfigureAwait(false);
+            var (target, answer) = await request(to.Id, PartFormat.Type, part, new RequestOptions { Timeout = remaining < RetryTimeout ? remaining : RetryTimeout, MayCompress = false }, cancellationToken).ConfigureAwait(false);
             if (target != to)
             {
                 return new Answer(SendOutcome.Left, "the member left, died or restarted");
@@ -94,11 +94,11 @@ internal sealed class PartSender(EngineRequest request, TimeProvider time)
             last = answer;
 
             // Recompute the remaining time after the attempt, because the delay must not exceed it.
-            var wait = RetrySchedule.AfterFailure(attempts);
-            rest = timeout - time.GetElapsedTime(start);
-            if (rest > TimeSpan.Zero)
+            var delay = RetrySchedule.AfterFailure(attempts);
+            remaining = timeout - time.GetElapsedTime(start);
+            if (remaining > TimeSpan.Zero)
             {
-                await Task.Delay((wait < rest ? wait : rest) + Grain, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay((delay < remaining ? delay : remaining) + TimerResolution, time, cancellationToken).ConfigureAwait(false);
             }
         }
     }

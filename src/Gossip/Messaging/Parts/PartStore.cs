@@ -13,22 +13,22 @@ internal sealed class PartStore
     public static readonly TimeSpan RetentionTime = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(NodeInstance Sender, ulong Id), Assembly> _assemblies = [];
+    private readonly Dictionary<(NodeInstance Sender, ulong Id), PartialMessage> _partialMessages = [];
     private readonly TimeProvider _time;
     private readonly ITimer _sweep;
     private readonly int _maxParts;
     private readonly long _capacity;
     private long _bytes;
-    private long _begun;
+    private long _lastMessageNumber;
 
-    /// <param name="largest">The maximum message size.</param>
+    /// <param name="maxMessageSize">The maximum message size.</param>
     /// <param name="capacity">The maximum total size of the stored parts, in bytes. Must be at least the maximum message size.</param>
     /// <param name="time">The clock.</param>
-    public PartStore(SizeLimit largest, long capacity, TimeProvider time)
+    public PartStore(SizeLimit maxMessageSize, long capacity, TimeProvider time)
     {
-        MaxMessage = largest.Bytes;
-        TooLarge = Answer.Refused($"too large: at the target, {largest} bytes");
-        _maxParts = largest.Bytes / PartFormat.PartSize;
+        MaxMessage = maxMessageSize.Bytes;
+        TooLarge = Answer.Refused($"too large: at the target, {maxMessageSize} bytes");
+        _maxParts = maxMessageSize.Bytes / PartFormat.PartSize;
         _capacity = capacity;
         _time = time;
         _sweep = time.CreateTimer(static store => ((PartStore)store!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -69,21 +69,21 @@ internal sealed class PartStore
         lock (_gate)
         {
             var key = (context.Sender, id);
-            var known = _assemblies.TryGetValue(key, out var assembly);
-            assembly ??= new Assembly(++_begun);
-            assembly.Touched = _time.GetTimestamp();
-            if (!assembly.Parts.ContainsKey(index) && !HasRoomFor(assembly))
+            var known = _partialMessages.TryGetValue(key, out var message);
+            message ??= new PartialMessage(++_lastMessageNumber);
+            message.LastPartTimestamp = _time.GetTimestamp();
+            if (!message.Parts.ContainsKey(index) && !HasRoomFor(message))
             {
                 throw new AnswerException(Answer.Refused(Refusal.Overloaded));
             }
 
-            if (assembly.Parts.TryAdd(index, part))
+            if (message.Parts.TryAdd(index, part))
             {
-                _assemblies[key] = assembly;
+                _partialMessages[key] = message;
                 _bytes += part.Length;
             }
 
-            if (_assemblies.Count == 1 && !known)
+            if (_partialMessages.Count == 1 && !known)
             {
                 _sweep.Change(RetentionTime, RetentionTime);
             }
@@ -93,44 +93,44 @@ internal sealed class PartStore
     }
 
     /// <summary>
-    /// Joins the stored parts and the tail (<paramref name="end"/>) into one payload, and removes the parts from the store. Returns false when a part
+    /// Joins the stored parts and the tail (<paramref name="tail"/>) into one payload, and removes the parts from the store. Returns false when a part
     /// is missing.
     /// </summary>
-    public bool TryTake(NodeInstance sender, PartList list, ReadOnlySpan<byte> end, out byte[] payload)
+    public bool TryReassemble(NodeInstance sender, PartList list, ReadOnlySpan<byte> tail, out byte[] payload)
     {
         payload = [];
-        Assembly? assembly;
+        PartialMessage? message;
         lock (_gate)
         {
-            if (!_assemblies.TryGetValue((sender, list.Id), out assembly) || assembly.Parts.Count != list.Count || assembly.Parts.Keys.Max() != list.Count - 1)
+            if (!_partialMessages.TryGetValue((sender, list.Id), out message) || message.Parts.Count != list.Count || message.Parts.Keys.Max() != list.Count - 1)
             {
                 return false;
             }
 
-            Remove((sender, list.Id), assembly);
+            Remove((sender, list.Id), message);
         }
 
-        payload = GC.AllocateUninitializedArray<byte>((list.Count * PartFormat.PartSize) + end.Length);
-        foreach (var (index, part) in assembly.Parts)
+        payload = GC.AllocateUninitializedArray<byte>((list.Count * PartFormat.PartSize) + tail.Length);
+        foreach (var (index, part) in message.Parts)
         {
             part.Span.CopyTo(payload.AsSpan(index * PartFormat.PartSize));
         }
 
-        end.CopyTo(payload.AsSpan(list.Count * PartFormat.PartSize));
+        tail.CopyTo(payload.AsSpan(list.Count * PartFormat.PartSize));
         return true;
     }
 
     /// <summary>The size of the combined payload in bytes. It is above <see cref="MaxMessage"/> when the payload is too large.</summary>
-    public int SizeOf(PartList list, int end) => list.Count > _maxParts ? int.MaxValue : (list.Count * PartFormat.PartSize) + end;
+    public int SizeOf(PartList list, int tailSize) => list.Count > _maxParts ? int.MaxValue : (list.Count * PartFormat.PartSize) + tailSize;
 
     /// <summary>Removes the parts of a message that will not be handled.</summary>
     public void Drop(NodeInstance sender, PartList list)
     {
         lock (_gate)
         {
-            if (!list.IsEmpty && _assemblies.TryGetValue((sender, list.Id), out var assembly))
+            if (!list.IsEmpty && _partialMessages.TryGetValue((sender, list.Id), out var message))
             {
-                Remove((sender, list.Id), assembly);
+                Remove((sender, list.Id), message);
             }
         }
     }
@@ -141,7 +141,7 @@ internal sealed class PartStore
         lock (_gate)
         {
             _sweep.Dispose();
-            _assemblies.Clear();
+            _partialMessages.Clear();
             _bytes = 0;
         }
     }
@@ -150,9 +150,9 @@ internal sealed class PartStore
     {
         lock (_gate)
         {
-            foreach (var (key, assembly) in _assemblies.Where(entry => _time.GetElapsedTime(entry.Value.Touched) >= RetentionTime).ToArray())
+            foreach (var (key, message) in _partialMessages.Where(entry => _time.GetElapsedTime(entry.Value.LastPartTimestamp) >= RetentionTime).ToArray())
             {
-                Remove(key, assembly);
+                Remove(key, message);
             }
         }
     }
@@ -161,30 +161,30 @@ internal sealed class PartStore
     /// Whether a part may be stored. Enough space is reserved for the oldest incomplete message to finish. Otherwise incomplete messages could fill
     /// the store and block each other.
     /// </summary>
-    private bool HasRoomFor(Assembly assembly)
+    private bool HasRoomFor(PartialMessage message)
     {
-        var first = _assemblies.Count == 0 ? assembly : _assemblies.Values.MinBy(static each => each.Number)!;
-        var kept = first == assembly ? 0 : (long)(_maxParts - first.Parts.Count) * PartFormat.PartSize;
-        return _bytes + kept + PartFormat.PartSize <= _capacity;
+        var oldest = _partialMessages.Count == 0 ? message : _partialMessages.Values.MinBy(static each => each.Number)!;
+        var reserved = oldest == message ? 0 : (long)(_maxParts - oldest.Parts.Count) * PartFormat.PartSize;
+        return _bytes + reserved + PartFormat.PartSize <= _capacity;
     }
 
-    private void Remove((NodeInstance, ulong) key, Assembly assembly)
+    private void Remove((NodeInstance, ulong) key, PartialMessage message)
     {
-        _assemblies.Remove(key);
-        _bytes -= (long)assembly.Parts.Count * PartFormat.PartSize;
-        if (_assemblies.Count == 0)
+        _partialMessages.Remove(key);
+        _bytes -= (long)message.Parts.Count * PartFormat.PartSize;
+        if (_partialMessages.Count == 0)
         {
             _sweep.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private sealed class Assembly(long number)
+    private sealed class PartialMessage(long number)
     {
         /// <summary>The order of arrival: the oldest message has the lowest number.</summary>
         public long Number => number;
 
         public Dictionary<int, ReadOnlyMemory<byte>> Parts { get; } = [];
 
-        public long Touched { get; set; }
+        public long LastPartTimestamp { get; set; }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class CompressionAnnouncer(IMessagingHost host, PayloadCompressi
     /// <summary>Handles a change of the cluster view. Joining and rejoining also change the view, so both trigger the announcement.</summary>
     public void OnViewChanged(ClusterView view)
     {
-        if (compression.Announced.IsEmpty || !host.SpreadsFacts || view.Local.State is not (MemberState.Alive or MemberState.Joining))
+        if (compression.AnnouncedIds.IsEmpty || !host.SpreadsFacts || view.Local.State is not (MemberState.Alive or MemberState.Joining))
         {
             return;
         }
@@ -33,7 +33,7 @@ internal sealed class CompressionAnnouncer(IMessagingHost host, PayloadCompressi
     {
         try
         {
-            await host.AnnounceAsync(PayloadCompression.FactKey, (byte[])[.. compression.Announced], CancellationToken.None).ConfigureAwait(false);
+            await host.AnnounceAsync(PayloadCompression.FactKey, (byte[])[.. compression.AnnouncedIds], CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e)
         {

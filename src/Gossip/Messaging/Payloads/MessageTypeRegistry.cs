@@ -87,7 +87,7 @@ public sealed class MessageTypeRegistry
     [RequiresDynamicCode("Finds the JSON contract of T by reflection. Use the overload that takes JsonTypeInfo<T> for native AOT.")]
     public void Register<T>(int number)
     {
-        Add(number, MessagePayload.IsNative<T>() ? null : Contract(), codec: null);
+        Add(number, MessagePayload.IsBuiltInType<T>() ? null : Contract(), codec: null);
 
         static JsonTypeInfo<T> Contract()
         {
@@ -153,27 +153,27 @@ public sealed class MessageTypeRegistry
     internal (int Number, MessagePayload Payload) Encode<T>(T value)
     {
         var (number, contract, codec, _) = Find<T>();
-        return (number, MessagePayload.TryFromNative(value, out var payload)
+        return (number, MessagePayload.TryFromBuiltInType(value, out var payload)
             ? payload
             : MessagePayload.From(value, codec ?? DefaultCodec, (JsonTypeInfo<T>?)contract));
     }
 
     /// <summary>Encodes a value into a reusable buffer. The payload is valid only until <see cref="MessagePayload.Return"/> is called.</summary>
-    internal (int Number, MessagePayload Payload) Borrow<T>(T value, out ArrayBufferWriter<byte>? buffer)
+    internal (int Number, MessagePayload Payload) EncodePooled<T>(T value, out ArrayBufferWriter<byte>? buffer)
     {
         var (number, contract, codec, _) = Find<T>();
         buffer = null;
-        return (number, MessagePayload.TryFromNative(value, out var payload)
+        return (number, MessagePayload.TryFromBuiltInType(value, out var payload)
             ? payload
             : MessagePayload.Borrow(value, codec ?? DefaultCodec, (JsonTypeInfo<T>?)contract, out buffer));
     }
 
     /// <summary>Encodes a value that is stored or sent without its type number. Text and bytes therefore need no registration.</summary>
-    internal MessagePayload EncodeValue<T>(T value) => MessagePayload.TryFromNative(value, out var payload) ? payload : Encode(value).Payload;
+    internal MessagePayload EncodeValue<T>(T value) => MessagePayload.TryFromBuiltInType(value, out var payload) ? payload : Encode(value).Payload;
 
     internal T Decode<T>(in MessagePayload payload)
     {
-        if (payload.TryReadNative<T>(out var value))
+        if (payload.TryReadBuiltInType<T>(out var value))
         {
             return value;
         }
@@ -209,7 +209,7 @@ public sealed class MessageTypeRegistry
     }
 
     /// <summary>Whether this node can read payloads encoded with a codec.</summary>
-    internal bool IsKnown(int codec) => codec is (int)PayloadKind.Bytes or (int)PayloadKind.Text || Codec(codec) is not null;
+    internal bool IsKnownCodec(int codec) => codec is (int)PayloadKind.Bytes or (int)PayloadKind.Text || Codec(codec) is not null;
 
     private Registration Find<T>() => _byType.TryGetValue(typeof(T), out var found)
         ? found
@@ -221,18 +221,18 @@ public sealed class MessageTypeRegistry
     {
         MessageTypeNumber.Checked(number);
         var type = typeof(T);
-        var registration = new Registration(number, contract, codec, by => Check(by, contract));
+        var registration = new Registration(number, contract, codec, candidate => Check(candidate, contract));
         registration.Check(codec ?? DefaultCodec);
         lock (_gate)
         {
-            if (_byNumber.TryGetValue(number, out var holder))
+            if (_byNumber.TryGetValue(number, out var existingType))
             {
-                throw new MessageTypeException($"Number {number} is already registered for {holder}. Choose another number for {type}.");
+                throw new MessageTypeException($"Number {number} is already registered for {existingType}. Choose another number for {type}.");
             }
 
-            if (_byType.TryGetValue(type, out var earlier))
+            if (_byType.TryGetValue(type, out var existing))
             {
-                throw new MessageTypeException($"{type} is already registered with number {earlier.Number}. Register each type once.");
+                throw new MessageTypeException($"{type} is already registered with number {existing.Number}. Register each type once.");
             }
 
             if (codec is not null)
@@ -247,7 +247,7 @@ public sealed class MessageTypeRegistry
 
     private static void Check<T>(IMessageCodec codec, JsonTypeInfo<T>? contract)
     {
-        if (MessagePayload.IsNative<T>())
+        if (MessagePayload.IsBuiltInType<T>())
         {
             return;
         }

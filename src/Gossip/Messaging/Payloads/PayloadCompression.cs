@@ -19,57 +19,57 @@ internal sealed class PayloadCompression
 
     public const int None = 0;
 
-    private const int SizeBytes = sizeof(int);
+    private const int SizePrefixLength = sizeof(int);
 
     /// <summary>Compression must save at least one eighth of the payload. A smaller saving is not worth the cost of decompression.</summary>
-    private const int LeastSaving = 8;
+    private const int MinSavingDivisor = 8;
 
     private readonly ImmutableArray<IPayloadCompressor> _preferred;
     private readonly FrozenDictionary<int, IPayloadCompressor> _known;
-    private readonly int _above;
+    private readonly int _threshold;
     private readonly SizeLimit _maxInflated;
 
     public PayloadCompression(MessagingOptions options)
     {
         _preferred = [.. options.Compressors];
         _known = _preferred.Append(BrotliCompressor.Default).DistinctBy(static compressor => compressor.Id).ToFrozenDictionary(static compressor => compressor.Id);
-        _above = options.CompressAbove;
-        _maxInflated = options.MaxInflatedSize is { } size ? new SizeLimit(size, nameof(options.MaxInflatedSize)) : options.LargestMessage;
-        Announced = [.. _known.Keys.Where(static id => id != BrotliCompressor.BrotliId).Order().Select(static id => (byte)id)];
+        _threshold = options.CompressAbove;
+        _maxInflated = options.MaxInflatedSize is { } size ? new SizeLimit(size, nameof(options.MaxInflatedSize)) : options.MessageSizeLimit;
+        AnnouncedIds = [.. _known.Keys.Where(static id => id != BrotliCompressor.BrotliId).Order().Select(static id => (byte)id)];
     }
 
     /// <summary>The ids of the compressors to announce. Brotli is left out, because every node supports it.</summary>
-    public ImmutableArray<byte> Announced { get; }
+    public ImmutableArray<byte> AnnouncedIds { get; }
 
     /// <summary>Compresses a payload for one node. <paramref name="to"/> is null for a client, whose compressors are unknown.</summary>
     public MessagePayload CompressFor(ClusterMember? to, in MessagePayload payload) =>
-        Applies(payload) ? Compress(Best(to), payload) : payload;
+        ShouldCompress(payload) ? Compress(SelectCompressor(to), payload) : payload;
 
     /// <summary>Compresses a payload once for several nodes.</summary>
     public MessagePayload CompressFor(ImmutableArray<Target.Recipient> to, in MessagePayload payload) =>
-        Applies(payload) ? Compress(Best(to), payload) : payload;
+        ShouldCompress(payload) ? Compress(SelectCompressor(to), payload) : payload;
 
     /// <summary>Compresses a payload so that any member can read it, including members that join later. Only Brotli qualifies.</summary>
     public MessagePayload CompressForAll(in MessagePayload payload) =>
-        Applies(payload) ? Compress(_preferred.FirstOrDefault(static compressor => compressor.Id == BrotliCompressor.BrotliId), payload) : payload;
+        ShouldCompress(payload) ? Compress(_preferred.FirstOrDefault(static compressor => compressor.Id == BrotliCompressor.BrotliId), payload) : payload;
 
     /// <summary>Whether this node tries to compress a payload.</summary>
-    public bool Applies(in MessagePayload payload) => !_preferred.IsEmpty && payload.Size > _above;
+    public bool ShouldCompress(in MessagePayload payload) => !_preferred.IsEmpty && payload.Size > _threshold;
 
     public bool IsKnown(int compression) => compression == None || _known.ContainsKey(compression);
 
     /// <summary>Gets the uncompressed size of a payload from its size prefix. The result is negative if the prefix is malformed.</summary>
-    public static int SizeOf(int compression, ReadOnlySpan<byte> source) =>
+    public static int GetUncompressedSize(int compression, ReadOnlySpan<byte> source) =>
         compression == None ? source.Length : BinaryPrimitives.TryReadInt32LittleEndian(source, out var size) ? size : -1;
 
     /// <summary>
     /// Gets the number of bytes that a payload needs after decompression. The result is capped at the largest allowed decompressed size, because
-    /// <see cref="TryOpen"/> refuses a larger payload.
+    /// <see cref="TryDecode"/> refuses a larger payload.
     /// </summary>
-    public int RoomFor(int compression, ReadOnlySpan<byte> source) => compression == None ? source.Length : Math.Clamp(SizeOf(compression, source), 0, _maxInflated.Bytes);
+    public int GetRequiredSize(int compression, ReadOnlySpan<byte> source) => compression == None ? source.Length : Math.Clamp(GetUncompressedSize(compression, source), 0, _maxInflated.Bytes);
 
     /// <summary>Copies or decompresses a payload into new memory.</summary>
-    public bool TryOpen(int compression, ReadOnlySpan<byte> source, [NotNullWhen(true)] out byte[]? payload, [NotNullWhen(false)] out string? refusal)
+    public bool TryDecode(int compression, ReadOnlySpan<byte> source, [NotNullWhen(true)] out byte[]? payload, [NotNullWhen(false)] out string? refusal)
     {
         payload = null;
         refusal = null;
@@ -79,20 +79,20 @@ internal sealed class PayloadCompression
             return true;
         }
 
-        var size = SizeOf(compression, source);
+        var size = GetUncompressedSize(compression, source);
         if (size < 0 || size > _maxInflated.Bytes)
         {
-            refusal = size < 0 ? Refusal.Malformed : $"{Refusal.Inflated} {size} bytes, but the receiver's {_maxInflated}";
+            refusal = size < 0 ? Refusal.Malformed : $"{Refusal.DecompressedTooLargePrefix} {size} bytes, but the receiver's {_maxInflated}";
             return false;
         }
 
         // Decompress into a pooled buffer, so that small malformed payloads that claim a large size do not each allocate that much memory.
-        var plain = ArrayPool<byte>.Shared.Rent(size);
+        var buffer = ArrayPool<byte>.Shared.Rent(size);
         try
         {
-            if (TryDecompress(_known[compression], source[SizeBytes..], plain.AsSpan(0, size)))
+            if (TryDecompress(_known[compression], source[SizePrefixLength..], buffer.AsSpan(0, size)))
             {
-                payload = plain.AsSpan(0, size).ToArray();
+                payload = buffer.AsSpan(0, size).ToArray();
                 return true;
             }
 
@@ -101,7 +101,7 @@ internal sealed class PayloadCompression
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(plain);
+            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class PayloadCompression
         }
     }
 
-    private static bool IsKnownTo(ClusterMember? member, int compression) =>
+    private static bool IsSupportedBy(ClusterMember? member, int compression) =>
         compression == BrotliCompressor.BrotliId
         || (member?.SystemFacts.TryGetValue(FactKey, out MetadataValue reported) == true && reported.TryGet(out byte[]? ids) && ids?.Contains((byte)compression) == true);
 
@@ -128,13 +128,13 @@ internal sealed class PayloadCompression
             return payload;
         }
 
-        var limit = payload.Size - (payload.Size / LeastSaving);
+        var limit = payload.Size - (payload.Size / MinSavingDivisor);
         var buffer = ArrayPool<byte>.Shared.Rent(limit);
         try
         {
             BinaryPrimitives.WriteInt32LittleEndian(buffer, payload.Size);
-            return compressor.TryCompress(payload.Encoded.Span, buffer.AsSpan(SizeBytes, limit - SizeBytes), out var written)
-                ? payload.Compressed(compressor.Id, buffer.AsSpan(0, SizeBytes + written).ToArray())
+            return compressor.TryCompress(payload.Encoded.Span, buffer.AsSpan(SizePrefixLength, limit - SizePrefixLength), out var written)
+                ? payload.Compressed(compressor.Id, buffer.AsSpan(0, SizePrefixLength + written).ToArray())
                 : payload;
         }
         catch (Exception)
@@ -148,7 +148,7 @@ internal sealed class PayloadCompression
     }
 
     // The lambdas have their own methods. Inside CompressFor, their closures would be allocated on every call, even without compression.
-    private IPayloadCompressor? Best(ClusterMember? to) => _preferred.FirstOrDefault(compressor => IsKnownTo(to, compressor.Id));
+    private IPayloadCompressor? SelectCompressor(ClusterMember? to) => _preferred.FirstOrDefault(compressor => IsSupportedBy(to, compressor.Id));
 
-    private IPayloadCompressor? Best(ImmutableArray<Target.Recipient> to) => _preferred.FirstOrDefault(compressor => to.All(each => IsKnownTo(each.Member, compressor.Id)));
+    private IPayloadCompressor? SelectCompressor(ImmutableArray<Target.Recipient> to) => _preferred.FirstOrDefault(compressor => to.All(recipient => IsSupportedBy(recipient.Member, compressor.Id)));
 }

@@ -8,8 +8,8 @@ internal sealed class PayloadFormats(MessageTypeRegistry types, PayloadCompressi
     public PayloadCompression Compression => compression;
 
     /// <summary>Gets the reason to refuse an encoding, or null if it is known.</summary>
-    public string? Check(int codec, int compressionId) =>
-        !types.IsKnown(codec) ? Refusal.UnknownCodec(codec)
+    public string? FindRefusal(int codec, int compressionId) =>
+        !types.IsKnownCodec(codec) ? Refusal.UnknownCodec(codec)
         : !compression.IsKnown(compressionId) ? Refusal.UnknownCompression(compressionId)
         : null;
 
@@ -17,25 +17,25 @@ internal sealed class PayloadFormats(MessageTypeRegistry types, PayloadCompressi
     /// <param name="codec">The codec.</param>
     /// <param name="compressionId">The compression.</param>
     /// <param name="source">The payload in the packet.</param>
-    /// <param name="whole">The reassembled payload if the message was sent in parts, otherwise null. This method takes ownership of the array.</param>
+    /// <param name="reassembled">The reassembled payload if the message was sent in parts, otherwise null. This method takes ownership of the array.</param>
     /// <param name="payload">The payload.</param>
     /// <param name="refusal">The reason for a failure.</param>
-    public bool TryOpen(int codec, int compressionId, ReadOnlySpan<byte> source, byte[]? whole, out MessagePayload payload, [NotNullWhen(false)] out string? refusal)
+    public bool TryDecode(int codec, int compressionId, ReadOnlySpan<byte> source, byte[]? reassembled, out MessagePayload payload, [NotNullWhen(false)] out string? refusal)
     {
         payload = default;
-        refusal = Check(codec, compressionId);
+        refusal = FindRefusal(codec, compressionId);
         if (refusal is not null)
         {
             return false;
         }
 
-        var plain = compressionId == PayloadCompression.None ? whole : null;
-        if (plain is null && !compression.TryOpen(compressionId, whole is null ? source : whole, out plain, out refusal))
+        var decoded = compressionId == PayloadCompression.None ? reassembled : null;
+        if (decoded is null && !compression.TryDecode(compressionId, reassembled is null ? source : reassembled, out decoded, out refusal))
         {
             return false;
         }
 
-        payload = new MessagePayload((PayloadKind)codec, plain);
+        payload = new MessagePayload((PayloadKind)codec, decoded);
         return true;
     }
 }

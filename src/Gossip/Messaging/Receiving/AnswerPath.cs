@@ -10,8 +10,8 @@ internal abstract class AnswerPath
     public abstract void Add(MessageMode mode, ulong sequence, in Answer answer);
 
     /// <summary>Sends the recorded answers.</summary>
-    /// <param name="later">
+    /// <param name="mayDefer">
     /// Whether the calling thread has more messages to handle. If true, sending may be deferred, so that several answers share a packet.
     /// </param>
-    public abstract void Send(bool later);
+    public abstract void Send(bool mayDefer);
 }

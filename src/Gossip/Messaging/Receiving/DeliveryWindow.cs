@@ -18,7 +18,7 @@ internal enum Admission
 
 /// <summary>
 /// Detects duplicates, like an anti-replay window (RFC 4303 §3.4.3). Remembers the last 1024 sequence numbers of one sender in one
-/// <see cref="DeliveryLane"/>, and the outcome of each message. A retry always falls inside the window, because a sender never gets 1024 numbers ahead of a
+/// <see cref="SequenceSpace"/>, and the outcome of each message. A retry always falls inside the window, because a sender never gets 1024 numbers ahead of a
 /// reliable message that it may still retry.
 /// </summary>
 internal sealed class DeliveryWindow

@@ -3,7 +3,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// The kinds of traffic that a sender numbers separately, because a message of one kind can overtake messages of another kind.
 /// </summary>
-internal enum DeliveryLane
+internal enum SequenceSpace
 {
     Datagram,
     Frame,
@@ -21,8 +21,8 @@ internal sealed class DeliveryWindows(int capacity = DeliveryWindows.DefaultCapa
     private const int DefaultCapacity = 8192;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(NodeInstance, DeliveryLane), LinkedListNode<Entry>> _windows = [];
-    private readonly LinkedList<Entry> _byUse = new();
+    private readonly Dictionary<(NodeInstance, SequenceSpace), LinkedListNode<Entry>> _windows = [];
+    private readonly LinkedList<Entry> _lru = new();
 
     public int Count
     {
@@ -37,23 +37,23 @@ internal sealed class DeliveryWindows(int capacity = DeliveryWindows.DefaultCapa
 
     /// <summary>
     /// Checks the sequence number of an arriving message. <paramref name="order"/> is the sender's <see cref="ArrivalOrder"/> for
-    /// <see cref="DeliveryLane.Reliable"/>, and otherwise null.
+    /// <see cref="SequenceSpace.Reliable"/>, and otherwise null.
     /// </summary>
-    public Admission Admit(NodeInstance sender, DeliveryLane lane, ulong sequence, out SendOutcome outcome, out string? error, out ArrivalOrder? order)
+    public Admission Admit(NodeInstance sender, SequenceSpace space, ulong sequence, out SendOutcome outcome, out string? error, out ArrivalOrder? order)
     {
         lock (_gate)
         {
-            var window = Use((sender, lane));
-            order = lane == DeliveryLane.Reliable ? window.Order : null;
+            var window = GetOrCreate((sender, space));
+            order = space == SequenceSpace.Reliable ? window.Order : null;
             return window.Admit(sequence, out outcome, out error);
         }
     }
 
-    public void Finish(NodeInstance sender, DeliveryLane lane, ulong sequence, SendOutcome outcome, string? error)
+    public void Finish(NodeInstance sender, SequenceSpace space, ulong sequence, SendOutcome outcome, string? error)
     {
         lock (_gate)
         {
-            if (_windows.TryGetValue((sender, lane), out var node))
+            if (_windows.TryGetValue((sender, space), out var node))
             {
                 node.Value.Window.Finish(sequence, outcome, error);
             }
@@ -65,7 +65,7 @@ internal sealed class DeliveryWindows(int capacity = DeliveryWindows.DefaultCapa
     {
         lock (_gate)
         {
-            if (_windows.TryGetValue((sender, DeliveryLane.Reliable), out var node))
+            if (_windows.TryGetValue((sender, SequenceSpace.Reliable), out var node))
             {
                 foreach (var sequence in sequences)
                 {
@@ -75,19 +75,19 @@ internal sealed class DeliveryWindows(int capacity = DeliveryWindows.DefaultCapa
         }
     }
 
-    private DeliveryWindow Use((NodeInstance, DeliveryLane) key)
+    private DeliveryWindow GetOrCreate((NodeInstance, SequenceSpace) key)
     {
-        if (_byUse.First is { } latest && latest.Value.Key == key)
+        if (_lru.First is { } latest && latest.Value.Key == key)
         {
             return latest.Value.Window; // consecutive messages usually have the same sender
         }
 
         if (_windows.TryGetValue(key, out var node))
         {
-            if (node != _byUse.First)
+            if (node != _lru.First)
             {
-                _byUse.Remove(node);
-                _byUse.AddFirst(node);
+                _lru.Remove(node);
+                _lru.AddFirst(node);
             }
 
             return node.Value.Window;
@@ -95,14 +95,14 @@ internal sealed class DeliveryWindows(int capacity = DeliveryWindows.DefaultCapa
 
         if (_windows.Count == capacity)
         {
-            _windows.Remove(_byUse.Last!.Value.Key);
-            _byUse.RemoveLast();
+            _windows.Remove(_lru.Last!.Value.Key);
+            _lru.RemoveLast();
         }
 
         var window = new DeliveryWindow();
-        _windows.Add(key, _byUse.AddFirst(new Entry(key, window)));
+        _windows.Add(key, _lru.AddFirst(new Entry(key, window)));
         return window;
     }
 
-    private readonly record struct Entry((NodeInstance, DeliveryLane) Key, DeliveryWindow Window);
+    private readonly record struct Entry((NodeInstance, SequenceSpace) Key, DeliveryWindow Window);
 }

@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 /// An accepted message that is queued for its handler, with the state needed to answer it. This is a struct to avoid an allocation per message.
 /// </summary>
 internal readonly struct InboundMessage(
-    HandlerEntry handler, MessageContext context, MessageMode mode, TimeSpan timeout, long arrived, AnswerPath? answers, CancellationTokenSource? cancellation, object? sender = null, ArrivalOrder? order = null)
+    HandlerEntry handler, MessageContext context, MessageMode mode, TimeSpan timeout, long arrived, AnswerPath? answers, CancellationTokenSource? cancellation, object? boxedSender = null, ArrivalOrder? order = null)
 {
     /// <summary>The handler that was registered when the message arrived.</summary>
     public HandlerEntry Handler { get; } = handler;
@@ -26,7 +26,7 @@ internal readonly struct InboundMessage(
     public CancellationTokenSource? Cancellation { get; } = cancellation;
 
     /// <summary>The ordering key. A handler gets messages with equal keys one after the other. Null for unordered messages.</summary>
-    public object? Key { get; } = handler.IsOrdered ? handler.KeyOf(context, sender) : null;
+    public object? Key { get; } = handler.IsOrdered ? handler.KeyOf(context, boxedSender) : null;
 
     /// <summary>Restores the order of the sender's messages. Null except for reliable messages in the format of version 0.1.</summary>
     public ArrivalOrder? Order { get; } = order;
@@ -34,5 +34,5 @@ internal readonly struct InboundMessage(
     /// <summary>The sequence number of the oldest reliable message for which the sender was still awaiting an answer when it sent this message.</summary>
     public ulong Oldest { get; init; }
 
-    public bool IsAnswered => Answers is not null;
+    public bool NeedsAnswer => Answers is not null;
 }

@@ -11,7 +11,7 @@ internal sealed class MessageIntake(
     MessageTypeRegistry types,
     HandlerTable handlers,
     HandlerDispatcher dispatcher,
-    HandlerDispatcher engineDispatcher,
+    HandlerDispatcher libraryDispatcher,
     HandlerInvocation invocation,
     PartStore parts,
     PayloadFormats formats,
@@ -32,7 +32,7 @@ internal sealed class MessageIntake(
     public InlineHandler? FindInline(in Envelope envelope) =>
         envelope is { Mode: not MessageMode.Request, Compression: PayloadCompression.None, Parts.IsEmpty: true }
         && handlers.Find(envelope.Type, MessageVerb.Message) is { Inline: { } inline, Unfinished: 0 }
-        && types.IsKnown(envelope.Codec)
+        && types.IsKnownCodec(envelope.Codec)
         && invocation.MayRunInline
             ? inline
             : null;
@@ -55,28 +55,28 @@ internal sealed class MessageIntake(
     /// <summary>Queues a message for its handler. Returns false when the message is refused or has no handler.</summary>
     /// <param name="origin">The sender, and the return path for the answer.</param>
     /// <param name="envelope">The message.</param>
-    /// <param name="sender">An already boxed copy of the sender to use as an ordering key, or null.</param>
+    /// <param name="boxedSender">An already boxed copy of the sender to use as an ordering key, or null.</param>
     /// <param name="order">Restores the order of the sender's messages if they can arrive out of order; otherwise null.</param>
-    public bool TryAccept(in MessageOrigin origin, in Envelope envelope, object? sender = null, ArrivalOrder? order = null)
+    public bool TryAccept(in MessageOrigin origin, in Envelope envelope, object? boxedSender = null, ArrivalOrder? order = null)
     {
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         var handler = handlers.Find(envelope.Type, verb);
-        if (FindObstacle(envelope, handler) is { } answer)
+        if (GetRejection(envelope, handler) is { } answer)
         {
             parts.Drop(origin.Sender, envelope.Parts);
-            Conclude(origin, envelope, answer);
+            Reject(origin, envelope, answer);
             return false;
         }
 
         // The library's own requests have a separate dispatcher, so that they never wait behind application handlers.
-        var places = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary ? engineDispatcher : dispatcher;
-        if (!TryOpenPayload(origin.Sender, envelope, places, handler!, out var payload, out var refusal))
+        var targetDispatcher = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary ? libraryDispatcher : dispatcher;
+        if (!TryReadPayload(origin.Sender, envelope, targetDispatcher, handler!, out var payload, out var refusal))
         {
-            Conclude(origin, envelope, Answer.Refused(refusal));
+            Reject(origin, envelope, Answer.Refused(refusal));
             return false;
         }
 
-        var isAnswered = envelope.Mode != MessageMode.BestEffort;
+        var needsAnswer = envelope.Mode != MessageMode.BestEffort;
         var context = new MessageContext(types)
         {
             Sender = origin.Sender,
@@ -84,20 +84,20 @@ internal sealed class MessageIntake(
             Verb = verb,
             Id = envelope.Address.Sequence,
             Created = envelope.Created,
-            Delivery = isAnswered ? Delivery.Reliable : Delivery.BestEffort,
+            Delivery = needsAnswer ? Delivery.Reliable : Delivery.BestEffort,
             Headers = envelope.ReadHeaders(),
             Payload = payload,
         };
         var cancellation = envelope.Mode == MessageMode.Request
             ? invocation.Requests.Open(new RequestKey(origin.Sender, context.Id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
             : null;
-        var message = new InboundMessage(handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, isAnswered ? origin.Answers : null, cancellation, sender, order)
+        var message = new InboundMessage(handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation, boxedSender, order)
         {
             Oldest = envelope.Address.Oldest,
         };
-        if (places.TryEnqueue(message))
+        if (targetDispatcher.TryEnqueue(message))
         {
-            if (places == dispatcher)
+            if (targetDispatcher == dispatcher)
             {
                 counters.CountReceived(); // the metrics count only application messages
             }
@@ -105,17 +105,17 @@ internal sealed class MessageIntake(
             return true;
         }
 
-        if (!message.IsAnswered)
+        if (!message.NeedsAnswer)
         {
             counters.CountDropped();
         }
 
-        invocation.Finish(message, Answer.Refused(Overload(places, handler!, context.Size)));
+        invocation.Finish(message, Answer.Refused(GetOverloadReason(targetDispatcher, handler!, context.Size)));
         return false;
     }
 
-    private Answer? FindObstacle(in Envelope envelope, HandlerEntry? handler) => _stopping ? Answer.Refused(Refusal.Stopping)
-        : formats.Check(envelope.Codec, envelope.Compression) is { } reason ? Answer.Refused(reason)
+    private Answer? GetRejection(in Envelope envelope, HandlerEntry? handler) => _stopping ? Answer.Refused(Refusal.Stopping)
+        : formats.FindRefusal(envelope.Codec, envelope.Compression) is { } reason ? Answer.Refused(reason)
         : handler is null ? Answer.NoHandler(envelope.Type)
         : null;
 
@@ -137,29 +137,29 @@ internal sealed class MessageIntake(
     /// Gets the text of an overload refusal, which normally names the limit that was reached. The library's own requests are an exception: their text is just
     /// "overloaded". Those requests carry the parts of large messages, and a sender retries a part only on exactly that text.
     /// </summary>
-    private string Overload(HandlerDispatcher places, HandlerEntry handler, int size) =>
-        places == engineDispatcher ? Refusal.Overloaded : places.Obstacle(handler, size) ?? Refusal.Overloaded;
+    private string GetOverloadReason(HandlerDispatcher targetDispatcher, HandlerEntry handler, int size) =>
+        targetDispatcher == libraryDispatcher ? Refusal.Overloaded : targetDispatcher.GetRefusalReason(handler, size) ?? Refusal.Overloaded;
 
     /// <summary>
     /// Reassembles the payload from its parts, and decompresses it. Checks for queue space first, so that a payload that does not fit is never decompressed.
     /// </summary>
-    private bool TryOpenPayload(NodeInstance sender, in Envelope envelope, HandlerDispatcher places, HandlerEntry handler, out MessagePayload payload, [NotNullWhen(false)] out string? refusal)
+    private bool TryReadPayload(NodeInstance sender, in Envelope envelope, HandlerDispatcher targetDispatcher, HandlerEntry handler, out MessagePayload payload, [NotNullWhen(false)] out string? refusal)
     {
         payload = default;
         var size = parts.SizeOf(envelope.Parts, envelope.Payload.Length);
-        byte[]? whole = null;
+        byte[]? reassembled = null;
         refusal = !envelope.Parts.IsEmpty && size > parts.MaxMessage ? parts.TooLarge.Error
-            : !places.HasRoom(handler, size) ? Overload(places, handler, size)
-            : !envelope.Parts.IsEmpty && !parts.TryTake(sender, envelope.Parts, envelope.Payload, out whole) ? Refusal.Parts
+            : !targetDispatcher.HasRoom(handler, size) ? GetOverloadReason(targetDispatcher, handler, size)
+            : !envelope.Parts.IsEmpty && !parts.TryReassemble(sender, envelope.Parts, envelope.Payload, out reassembled) ? Refusal.MissingParts
             : null;
-        if (refusal is null && formats.Compression.RoomFor(envelope.Compression, whole is null ? envelope.Payload : whole) is var room && !places.HasRoom(handler, room))
+        if (refusal is null && formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled) is var requiredBytes && !targetDispatcher.HasRoom(handler, requiredBytes))
         {
-            refusal = Overload(places, handler, room);
+            refusal = GetOverloadReason(targetDispatcher, handler, requiredBytes);
         }
 
         if (refusal is null)
         {
-            return formats.TryOpen(envelope.Codec, envelope.Compression, envelope.Payload, whole, out payload, out refusal);
+            return formats.TryDecode(envelope.Codec, envelope.Compression, envelope.Payload, reassembled, out payload, out refusal);
         }
 
         parts.Drop(sender, envelope.Parts);
@@ -167,7 +167,7 @@ internal sealed class MessageIntake(
     }
 
     /// <summary>Answers a message that reaches no handler.</summary>
-    private void Conclude(in MessageOrigin origin, in Envelope envelope, in Answer answer)
+    private void Reject(in MessageOrigin origin, in Envelope envelope, in Answer answer)
     {
         if (envelope.Mode == MessageMode.BestEffort)
         {
@@ -175,7 +175,7 @@ internal sealed class MessageIntake(
         }
         else
         {
-            invocation.Conclude(origin.Answers!, envelope.Mode, envelope.Address.Sequence, answer);
+            invocation.Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, answer);
         }
     }
 }
@@ -185,5 +185,5 @@ internal sealed class MessageIntake(
 /// <param name="Arrived">The timestamp at which the packet arrived.</param>
 /// <param name="Connection">The connection on which the packet arrived. Null for a datagram and for gossip.</param>
 /// <param name="Answers">The return path for answers. Null until a receiver of reliable messages or requests sets it.</param>
-/// <param name="IsOver">Whether the cluster view shows that the sender has left, died or restarted.</param>
-internal readonly record struct MessageOrigin(NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsOver = false);
+/// <param name="IsSenderGone">Whether the cluster view shows that the sender has left, died or restarted.</param>
+internal readonly record struct MessageOrigin(NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false);

@@ -41,13 +41,13 @@ internal sealed class MessageReceiver(
                 break;
             }
 
-            if (!TryTake((MessageKind)reader.Field, ref origin, reader.Bytes))
+            if (!TryHandle((MessageKind)reader.Field, ref origin, reader.Bytes))
             {
                 intake.OnMalformed((MessageKind)reader.Field, header.Sender);
             }
         }
 
-        origin.Answers?.Send(later: false); // sends the answers for messages that reached no handler
+        origin.Answers?.Send(mayDefer: false); // sends the answers for messages that reached no handler
     }
 
     /// <summary>Handles a broadcast that arrived by gossip.</summary>
@@ -59,7 +59,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        Accept(new MessageOrigin(origin, host.TimeProvider.GetTimestamp(), Connection: null, Answers: null), envelope, DeliveryLane.Broadcast);
+        Accept(new MessageOrigin(origin, host.TimeProvider.GetTimestamp(), Connection: null, Answers: null), envelope, SequenceSpace.Broadcast);
     }
 
     private void OnDatagram(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages)
@@ -68,17 +68,17 @@ internal sealed class MessageReceiver(
         {
             counters.CountDropped();
         }
-        else if (IsNew(origin, DeliveryLane.Datagram, datagram.Number))
+        else if (TryAdmit(origin, SequenceSpace.Datagram, datagram.Number))
         {
             datagrams.OnDatagram(origin, datagram, messages);
         }
     }
 
-    private bool TryTake(MessageKind kind, ref MessageOrigin origin, ReadOnlySpan<byte> source)
+    private bool TryHandle(MessageKind kind, ref MessageOrigin origin, ReadOnlySpan<byte> source)
     {
         if (kind != MessageKind.Envelope)
         {
-            return legacy.TryTake(kind, ref origin, source);
+            return legacy.TryHandle(kind, ref origin, source);
         }
 
         if (!Envelope.TryRead(source, out var envelope))
@@ -96,15 +96,15 @@ internal sealed class MessageReceiver(
         }
         else
         {
-            Accept(origin, envelope, origin.Connection is null ? DeliveryLane.Datagram : DeliveryLane.Frame);
+            Accept(origin, envelope, origin.Connection is null ? SequenceSpace.Datagram : SequenceSpace.Frame);
         }
 
         return true;
     }
 
-    private void Accept(in MessageOrigin origin, in Envelope envelope, DeliveryLane lane)
+    private void Accept(in MessageOrigin origin, in Envelope envelope, SequenceSpace space)
     {
-        if (IsNew(origin, lane, envelope.Address.Sequence))
+        if (TryAdmit(origin, space, envelope.Address.Sequence))
         {
             _ = intake.TryAccept(origin, envelope);
         }
@@ -115,16 +115,16 @@ internal sealed class MessageReceiver(
     /// Only a broadcast is accepted after its sender has left. Datagrams and broadcasts from senders outside the cluster view are dropped, so that unknown
     /// senders cannot fill the duplicate-detection windows. On a connection, such senders are accepted, because clients never appear in the view.
     /// </remarks>
-    private bool IsNew(in MessageOrigin origin, DeliveryLane lane, ulong sequence)
+    private bool TryAdmit(in MessageOrigin origin, SequenceSpace space, ulong sequence)
     {
         var sender = origin.Sender;
-        if (sender.Id == host.Self.Id || (lane != DeliveryLane.Broadcast && origin.IsOver) || (origin.Connection is null && host.View.Find(sender.Id) is null))
+        if (sender.Id == host.Self.Id || (space != SequenceSpace.Broadcast && origin.IsSenderGone) || (origin.Connection is null && host.View.Find(sender.Id) is null))
         {
             counters.CountDropped();
             return false;
         }
 
-        switch (windows.Admit(sender, lane, sequence, out _, out _, out _))
+        switch (windows.Admit(sender, space, sequence, out _, out _, out _))
         {
             case Admission.New:
                 return true;

@@ -16,22 +16,22 @@ internal delegate void LostPacket(ReadOnlySpan<byte> packet);
 /// returns it if the target is unreachable or the <see cref="RelayBudget"/> is used up. A packet passes through at most one relaying member. The target
 /// handles a relayed packet like a packet that arrived directly, so duplicate detection covers both paths.
 /// </summary>
-internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCounters counters, RelayedPacket arrived, LostPacket lost)
+internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCounters counters, RelayedPacket onRelayed, LostPacket onLost)
 {
     /// <summary>The maximum number of targets whose relaying member is remembered. A forgotten route is discovered again.</summary>
-    private const int MaxRemembered = 1024;
+    private const int MaxRoutes = 1024;
 
     private readonly RelayBudget _budget = new(bytesPerSecond, host.TimeProvider);
-    private readonly ConcurrentDictionary<NodeId, NodeId> _proven = new(); // for each node, the member that last relayed a packet from it
-    private int _turn;
+    private readonly ConcurrentDictionary<NodeId, NodeId> _routes = new(); // for each node, the member that last relayed a packet from it
+    private int _roundRobinIndex;
 
     /// <summary>
     /// Asks another member to relay a packet that could not be sent. Returns false if relaying is off, the packet is best-effort, or no member is available
     /// to relay it. Also returns false if the target is not a member, or has left, died or restarted.
     /// </summary>
-    public bool TryAsk(ReadOnlySpan<byte> packet)
+    public bool TryRelay(ReadOnlySpan<byte> packet)
     {
-        if (bytesPerSecond == 0 || TargetOf(packet) is not { } target || !IsPresent(target) || Choose(host.View, target) is not { } member)
+        if (bytesPerSecond == 0 || TargetOf(packet) is not { } target || !IsPresent(target) || ChooseRelay(host.View, target) is not { } member)
         {
             return false;
         }
@@ -52,19 +52,19 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
         switch (kind)
         {
             case MessageKind.Relay when origin == header.Sender:
-                if (!TryPassOn(frame))
+                if (!TryForward(frame))
                 {
                     _ = TrySend(connection, MessageKind.Returned, frame.Target, frame.Packet);
                 }
 
                 break;
             case MessageKind.Relayed when host.MayRelay && frame.Target == host.Self && origin != header.Sender && IsPresent(origin):
-                Remember(origin.Id, header.Sender.Id);
-                arrived(frame.Header, frame.Packet, new RelayedConnection(connection, this, origin));
+                RememberRoute(origin.Id, header.Sender.Id);
+                onRelayed(frame.Header, frame.Packet, new RelayedConnection(connection, this, origin));
                 break;
             case MessageKind.Returned when origin == host.Self:
-                _proven.TryRemove(frame.Target.Id, out _);
-                lost(frame.Packet);
+                _routes.TryRemove(frame.Target.Id, out _);
+                onLost(frame.Packet);
                 break;
             default:
                 counters.CountDropped();
@@ -82,8 +82,8 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
 
         if (kind == MessageKind.Relay)
         {
-            _proven.TryRemove(frame.Target.Id, out _);
-            lost(frame.Packet);
+            _routes.TryRemove(frame.Target.Id, out _);
+            onLost(frame.Packet);
         }
         else if (kind == MessageKind.Relayed && host.View.Find(frame.Header.Sender.Id) is { IsPresent: true } origin)
         {
@@ -113,7 +113,7 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
 
     private bool IsPresent(NodeInstance instance) => host.View.Find(instance.Id) is { IsPresent: true } member && member.Instance == instance;
 
-    private bool TryPassOn(in RelayFrame frame)
+    private bool TryForward(in RelayFrame frame)
     {
         if (frame.Target == host.Self || !IsPresent(frame.Target) || !_budget.TryTake(frame.Packet.Length)
             || !TrySend(host.View.Find(frame.Target.Id)!, MessageKind.Relayed, frame.Target, frame.Packet))
@@ -128,14 +128,14 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
     /// <summary>
     /// Chooses the relaying member. Prefers the member that last relayed a packet from the target. Otherwise picks an alive member round-robin.
     /// </summary>
-    private ClusterMember? Choose(ClusterView view, NodeInstance target)
+    private ClusterMember? ChooseRelay(ClusterView view, NodeInstance target)
     {
-        if (_proven.TryGetValue(target.Id, out var proven) && view.Find(proven) is { State: MemberState.Alive } known)
+        if (_routes.TryGetValue(target.Id, out var relayId) && view.Find(relayId) is { State: MemberState.Alive } known)
         {
             return known;
         }
 
-        var start = Interlocked.Increment(ref _turn);
+        var start = Interlocked.Increment(ref _roundRobinIndex);
         for (var i = 0; i < view.Members.Length; i++)
         {
             var member = view.Members[(int)((uint)(start + i) % (uint)view.Members.Length)];
@@ -148,14 +148,14 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
         return null;
     }
 
-    private void Remember(NodeId member, NodeId through)
+    private void RememberRoute(NodeId member, NodeId relayId)
     {
-        if (_proven.Count >= MaxRemembered)
+        if (_routes.Count >= MaxRoutes)
         {
-            _proven.Clear();
+            _routes.Clear();
         }
 
-        _proven[member] = through;
+        _routes[member] = relayId;
     }
 
     private bool TrySend(ClusterMember to, MessageKind kind, NodeInstance target, ReadOnlySpan<byte> packet)

@@ -1,7 +1,7 @@
 namespace Gossip.Messaging;
 
 /// <summary>Limits the bytes and packets that a member relays in each second.</summary>
-internal sealed class RelayBudget(int bytes, TimeProvider time)
+internal sealed class RelayBudget(int bytesPerSecond, TimeProvider time)
 {
     /// <summary>
     /// The maximum number of packets per second. A byte limit alone is not enough, because each packet has a fixed cost, however small it is.
@@ -11,7 +11,7 @@ internal sealed class RelayBudget(int bytes, TimeProvider time)
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private long _began = time.GetTimestamp();
+    private long _periodStart = time.GetTimestamp();
     private int _packets;
     private long _bytes;
 
@@ -19,12 +19,12 @@ internal sealed class RelayBudget(int bytes, TimeProvider time)
     {
         lock (_gate)
         {
-            if (time.GetElapsedTime(_began) >= Period)
+            if (time.GetElapsedTime(_periodStart) >= Period)
             {
-                (_began, _packets, _bytes) = (time.GetTimestamp(), 0, 0);
+                (_periodStart, _packets, _bytes) = (time.GetTimestamp(), 0, 0);
             }
 
-            if (_packets == MaxPackets || _bytes + size > bytes)
+            if (_packets == MaxPackets || _bytes + size > bytesPerSecond)
             {
                 return false;
             }

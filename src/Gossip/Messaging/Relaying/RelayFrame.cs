@@ -26,7 +26,7 @@ internal ref struct RelayFrame
     public PacketHeader Header { get; private set; }
 
     /// <summary>Whether a packet is a relay packet, judging by the kind of its first message.</summary>
-    public static bool IsIn(ReadOnlySpan<byte> packet)
+    public static bool IsRelayPacket(ReadOnlySpan<byte> packet)
     {
         var reader = new WireReader(packet[PacketHeader.Size..]);
         return reader.Next() && (MessageKind)reader.Field is MessageKind.Relay or MessageKind.Relayed or MessageKind.Returned;

@@ -6,46 +6,46 @@ namespace Gossip.Messaging;
 internal sealed class Backlog(int capacity)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<NodeId, LinkedList<Place>> _byTarget = [];
+    private readonly Dictionary<NodeId, LinkedList<Entry>> _byTarget = [];
 
     /// <summary>Adds a message that waits for space in the queue of a member. If the member's backlog is full, its oldest message is dropped.</summary>
-    public Place Enter(NodeId target)
+    public Entry Enter(NodeId target)
     {
-        Place? dropped = null;
-        var place = new Place(this, target);
+        Entry? dropped = null;
+        var entry = new Entry(this, target);
         lock (_gate)
         {
-            if (!_byTarget.TryGetValue(target, out var places))
+            if (!_byTarget.TryGetValue(target, out var entries))
             {
-                _byTarget[target] = places = new LinkedList<Place>();
+                _byTarget[target] = entries = new LinkedList<Entry>();
             }
 
-            if (places.Count == capacity)
+            if (entries.Count == capacity)
             {
-                dropped = places.First!.Value;
-                places.RemoveFirst();
+                dropped = entries.First!.Value;
+                entries.RemoveFirst();
             }
 
-            places.AddLast(place);
+            entries.AddLast(entry);
         }
 
         dropped?.Drop();
-        return place;
+        return entry;
     }
 
-    private void Leave(Place place)
+    private void Leave(Entry entry)
     {
         lock (_gate)
         {
-            if (_byTarget.TryGetValue(place.Target, out var places) && places.Remove(place) && places.Count == 0)
+            if (_byTarget.TryGetValue(entry.Target, out var entries) && entries.Remove(entry) && entries.Count == 0)
             {
-                _byTarget.Remove(place.Target);
+                _byTarget.Remove(entry.Target);
             }
         }
     }
 
     /// <summary>A waiting message. Dispose of it when the wait ends.</summary>
-    internal sealed class Place(Backlog backlog, NodeId target) : IDisposable
+    internal sealed class Entry(Backlog backlog, NodeId target) : IDisposable
     {
         private readonly CancellationTokenSource _dropped = new();
 

@@ -8,21 +8,21 @@ namespace Gossip.Messaging;
 
 /// <summary>Sends best-effort messages: once, without retries. A message to a single node is encoded in pooled memory, so that it creates no garbage.</summary>
 internal sealed class BestEffortSender(
-    IMessagingHost host, LaneTable lanes, PendingDeliveries pending, EnvelopeTransmitter transmitter, PayloadCompression compression, MessagingCounters counters, RoomWaits rooms)
+    IMessagingHost host, LaneTable lanes, PendingDeliveries pending, EnvelopeTransmitter transmitter, PayloadCompression compression, MessagingCounters counters, QueueSpaceWaiter spaceWaiter)
 {
     /// <summary>Sends to one node. Completes at once, unless the message must travel on a connection whose send queue is full.</summary>
     public ValueTask<SendResult> SendAsync(NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var view = host.View;
         if (view.Find(to) is not { IsLocal: false, IsPresent: true } member || options.Headers is not null
-            || FindOutbox(member, Envelope.BodySizeBound(payload, headers: null)) is not { } outbox || (options.MayCompress && compression.Applies(payload)))
+            || FindOutbox(member, Envelope.BodySizeBound(payload, headers: null)) is not { } outbox || (options.MayCompress && compression.ShouldCompress(payload)))
         {
             return EncodeAndSendAsync(view, to, type, payload, options, cancellationToken);
         }
 
         // The most frequent case: the message is encoded directly into a datagram.
         var message = new LaneMessage(MessageMode.BestEffort, type, payload, MessageLimits.DefaultTimeout);
-        return new ValueTask<SendResult>(outbox.TrySend(member, message) ? outbox.Sent : outbox.NotSent);
+        return new ValueTask<SendResult>(outbox.TrySend(member, message) ? outbox.SentResult : outbox.NotSentResult);
     }
 
     private ValueTask<SendResult> EncodeAndSendAsync(ClusterView view, NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
@@ -32,7 +32,7 @@ internal sealed class BestEffortSender(
             return new ValueTask<SendResult>(new SendResult([]));
         }
 
-        var recipient = Target.Recipient.Of(view, to).OrClient(host.Clients);
+        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
         var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
         var buffer = ArrayPool<byte>.Shared.Rent(Envelope.BodySizeBound(content, options.Headers));
         try
@@ -83,11 +83,11 @@ internal sealed class BestEffortSender(
     public async ValueTask<Answer?> TryBroadcastAsync(
         int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        using var wait = rooms.Begin(default, QueueFullMode.Wait, options.Timeout, cancellationToken);
+        using var wait = spaceWaiter.Begin(default, QueueFullMode.Wait, options.Timeout, cancellationToken);
         try
         {
             var content = options.MayCompress ? compression.CompressForAll(payload) : payload;
-            var envelope = Envelope.EncodeBroadcast(pending.NumberBroadcast(), type, content, host.TimeProvider.GetUtcNow(), options.Headers);
+            var envelope = Envelope.EncodeBroadcast(pending.NextBroadcastSequence(), type, content, host.TimeProvider.GetUtcNow(), options.Headers);
             if (!await host.Broadcasts.TryBroadcastAsync(envelope, wait.Token).ConfigureAwait(false))
             {
                 return null;
@@ -126,25 +126,25 @@ internal sealed class BestEffortSender(
     {
         address = default;
         sent = null;
-        if (!recipient.IsPresent && recipient.Refusal is { } obstacle)
+        if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
-            return obstacle;
+            return refusal;
         }
 
         if (recipient.Member is { } member && FindOutbox(member, body.Length) is { } outbox)
         {
-            sent = outbox.Sent;
+            sent = outbox.SentResult;
             return outbox.TrySend(member, new LaneMessage(body)) ? null : DatagramOutbox.Failure;
         }
 
-        var datagram = transmitter.FitsDatagram(recipient.Member, body.Length);
-        if (!pending.TryNumber(recipient.Instance, datagram ? DeliveryLane.Datagram : DeliveryLane.Frame, out var sequence, out sent))
+        var isDatagram = transmitter.FitsDatagram(recipient.Member, body.Length);
+        if (!pending.TryAssignSequence(recipient.Instance, isDatagram ? SequenceSpace.Datagram : SequenceSpace.Frame, out var sequence, out sent))
         {
             return new Answer(SendOutcome.Left, "the member has restarted");
         }
 
         address = new DeliveryAddress(recipient.Instance, sequence);
-        if (datagram)
+        if (isDatagram)
         {
             if (!transmitter.TrySendDatagram(recipient.Endpoint, address, body.Span))
             {
@@ -179,7 +179,7 @@ internal sealed class BestEffortSender(
             return new TargetResult(recipient.Instance, SendOutcome.Refused, Refusal.QueueFull);
         }
 
-        using var wait = rooms.Begin(recipient.Instance.Id, options.WhenFull, options.Timeout, cancellationToken);
+        using var wait = spaceWaiter.Begin(recipient.Instance.Id, options.WhenFull, options.Timeout, cancellationToken);
         try
         {
             await transmitter.SendFrameAsync(recipient.Endpoint, address, body.Span, wait.Token).ConfigureAwait(false);

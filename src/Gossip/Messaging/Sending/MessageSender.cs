@@ -17,9 +17,9 @@ internal sealed class MessageSender(
             return SendTracedAsync(target, type, payload, options, cancellationToken);
         }
 
-        if (target.OnlyNode.IsNone || cancellationToken.IsCancellationRequested)
+        if (target.SingleNodeId.IsNone || cancellationToken.IsCancellationRequested)
         {
-            return SendToAllAsync(target, type, payload, options, cancellationToken);
+            return SendToRecipientsAsync(target, type, payload, options, cancellationToken);
         }
 
         try
@@ -28,13 +28,13 @@ internal sealed class MessageSender(
             {
                 MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
                 return PartSender.IsLarge(payload)
-                    ? SendToAllAsync(target, type, payload, options, cancellationToken)
-                    : SendReliablyAsync(target.OnlyNode, type, payload, options, cancellationToken);
+                    ? SendToRecipientsAsync(target, type, payload, options, cancellationToken)
+                    : SendReliablyAsync(target.SingleNodeId, type, payload, options, cancellationToken);
             }
 
             // A best-effort send usually completes as soon as the message is passed to the network. Nothing outlives the call, so nothing is allocated.
             MessageLimits.Check(payload, options.Headers, options.Timeout);
-            return bestEffort.SendAsync(target.OnlyNode, type, payload, options, cancellationToken);
+            return bestEffort.SendAsync(target.SingleNodeId, type, payload, options, cancellationToken);
         }
         catch (Exception e)
         {
@@ -50,23 +50,23 @@ internal sealed class MessageSender(
     /// <param name="type">The type number.</param>
     /// <param name="payload">The content.</param>
     /// <param name="options">The options, of which only the timeout is used.</param>
-    /// <param name="isWatched">Whether outbound middleware or metrics are active. The message must then take the normal send path, which runs them.</param>
-    public bool? TryPost(NodeId to, int type, in MessagePayload payload, SendOptions options, bool isWatched)
+    /// <param name="hasMiddlewareOrMetrics">Whether outbound middleware or metrics are active. The message must then take the normal send path, which runs them.</param>
+    public bool? TryPost(NodeId to, int type, in MessagePayload payload, SendOptions options, bool hasMiddlewareOrMetrics)
     {
         var view = host.View;
-        var recipient = Target.Recipient.Of(view, to).OrClient(host.Clients);
+        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
         if (to == view.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
         {
             return null;
         }
 
-        if (isWatched || GossipTracing.HasListeners || PartSender.IsLarge(payload))
+        if (hasMiddlewareOrMetrics || GossipTracing.HasListeners || PartSender.IsLarge(payload))
         {
             return peer.HasRoomToPost ? null : false;
         }
 
         MessageLimits.CheckPayload(payload, maxMessage);
-        return compression.Applies(payload)
+        return compression.ShouldCompress(payload)
             ? TryPost(peer, type, compression.CompressFor(recipient.Member, payload), options.Timeout)
             : TryPost(peer, type, payload, options.Timeout); // a separate call, so that the payload struct is not copied, which is slow
 
@@ -87,7 +87,7 @@ internal sealed class MessageSender(
         try
         {
             var (target, answer) = await RequestOneAsync(to, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
-            GossipTracing.End(activity, answer.Outcome, answer.Error);
+            GossipTracing.SetOutcome(activity, answer.Outcome, answer.Error);
             return (target, answer);
         }
         catch (Exception e)
@@ -108,10 +108,10 @@ internal sealed class MessageSender(
             return new((view.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
         }
 
-        var recipient = Target.Recipient.Of(view, to).OrClient(host.Clients);
-        if (!recipient.IsPresent && recipient.Refusal is { } obstacle)
+        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
+        if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
-            return new((recipient.Instance, obstacle));
+            return new((recipient.Instance, refusal));
         }
 
         var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
@@ -123,41 +123,41 @@ internal sealed class MessageSender(
     private async ValueTask<(NodeInstance Target, Answer Answer)> RequestLargeAsync(
         Target.Recipient recipient, int type, MessagePayload content, RequestOptions options, CancellationToken cancellationToken)
     {
-        var ahead = await SendAheadAsync(recipient.Instance, parts.Cut(content), content, options.Timeout, cancellationToken).ConfigureAwait(false);
-        if (ahead.Obstacle is { } missing)
+        var partsResult = await SendPartsAsync(recipient.Instance, parts.CreatePartList(content), content, options.Timeout, cancellationToken).ConfigureAwait(false);
+        if (partsResult.Failure is { } failure)
         {
-            return (recipient.Instance, missing);
+            return (recipient.Instance, failure);
         }
 
-        var message = Encode(MessageMode.Request, type, content, options.Headers, ahead.TimeLeft, ahead.Parts);
-        return await RequestAsync(recipient, type, message, ahead.TimeLeft, cancellationToken).ConfigureAwait(false);
+        var message = Encode(MessageMode.Request, type, content, options.Headers, partsResult.TimeLeft, partsResult.Parts);
+        return await RequestAsync(recipient, type, message, partsResult.TimeLeft, cancellationToken).ConfigureAwait(false);
     }
 
     private ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
         in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var isOfLibrary = type < MessageTypeNumber.FirstLibrary;
+        var isLibraryRequest = type < MessageTypeNumber.FirstLibrary;
         return lanes.Find(recipient) is { } peer
-            ? peer.RequestAsync(message, new LaneRequest(timeout) { IsOfLibrary = isOfLibrary }, cancellationToken)
-            : legacy.RequestAsync(recipient, message.Keep(host.TimeProvider.GetUtcNow()).Encoded, timeout, isOfLibrary, cancellationToken);
+            ? peer.RequestAsync(message, new LaneRequest(timeout) { IsLibraryRequest = isLibraryRequest }, cancellationToken)
+            : legacy.RequestAsync(recipient, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, timeout, isLibraryRequest, cancellationToken);
     }
 
     /// <summary>Sends an idempotent request to one node, and retries until it is answered or times out, even across restarts of that node.</summary>
-    public async Task<(NodeInstance Target, Answer Answer)> RequestAgainAsync(
+    public async Task<(NodeInstance Target, Answer Answer)> RequestWithRetryAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
         var start = host.TimeProvider.GetTimestamp();
-        for (var (attempts, rest) = (1, options.Timeout); ; attempts++)
+        for (var (attempts, remaining) = (1, options.Timeout); ; attempts++)
         {
-            var (target, answer) = await RequestAsync(to, type, payload, options with { Timeout = rest }, cancellationToken).ConfigureAwait(false);
-            var wait = RetrySchedule.AfterFailure(attempts);
-            rest = options.Timeout - host.TimeProvider.GetElapsedTime(start) - wait;
-            if (answer.Outcome is not (SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left) || Refusal.IsOfEncoding(answer.Error) || to == host.Self.Id || rest <= TimeSpan.Zero)
+            var (target, answer) = await RequestAsync(to, type, payload, options with { Timeout = remaining }, cancellationToken).ConfigureAwait(false);
+            var delay = RetrySchedule.AfterFailure(attempts);
+            remaining = options.Timeout - host.TimeProvider.GetElapsedTime(start) - delay;
+            if (answer.Outcome is not (SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left) || Refusal.IsUnknownEncoding(answer.Error) || to == host.Self.Id || remaining <= TimeSpan.Zero)
             {
                 return (target, answer);
             }
 
-            await Task.Delay(wait, host.TimeProvider, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(delay, host.TimeProvider, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -170,21 +170,21 @@ internal sealed class MessageSender(
             return new ValueTask<SendResult>(new SendResult([]));
         }
 
-        var recipient = Target.Recipient.Of(view, to).OrClient(host.Clients);
+        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
         var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
         return SendReliablyAsync(recipient, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, options.Timeout, cancellationToken);
     }
 
     private ValueTask<SendResult> SendReliablyAsync(in Target.Recipient recipient, in LaneMessage message, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (!recipient.IsPresent && recipient.Refusal is { } obstacle)
+        if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
-            return new ValueTask<SendResult>(new SendResult([new TargetResult(recipient.Instance, obstacle.Outcome, obstacle.Error)]));
+            return new ValueTask<SendResult>(new SendResult([new TargetResult(recipient.Instance, refusal.Outcome, refusal.Error)]));
         }
 
         return lanes.Find(recipient) is { } peer
-            ? peer.SendAsync(message, timeout, options.WhenFull, options.EndsEarly, cancellationToken)
-            : legacy.SendAsync(recipient.Instance, message.Keep(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
+            ? peer.SendAsync(message, timeout, options.WhenFull, options.FailsFast, cancellationToken)
+            : legacy.SendAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
     }
 
     private async ValueTask<SendResult> SendTracedAsync(
@@ -193,9 +193,9 @@ internal sealed class MessageSender(
         using var activity = GossipTracing.StartSend("gossip.send", type, ActivityKind.Producer);
         try
         {
-            var result = await SendToAllAsync(target, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
-            var worst = result.Targets.FirstOrDefault(static target => !target.Succeeded);
-            GossipTracing.End(activity, worst.Outcome, worst.Error);
+            var result = await SendToRecipientsAsync(target, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
+            var firstFailure = result.Targets.FirstOrDefault(static target => !target.Succeeded);
+            GossipTracing.SetOutcome(activity, firstFailure.Outcome, firstFailure.Error);
             return result;
         }
         catch (Exception e)
@@ -205,7 +205,7 @@ internal sealed class MessageSender(
         }
     }
 
-    private async ValueTask<SendResult> SendToAllAsync(
+    private async ValueTask<SendResult> SendToRecipientsAsync(
         Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, options.Delivery == Delivery.Reliable ? maxMessage : null);
@@ -216,7 +216,7 @@ internal sealed class MessageSender(
             return new SendResult([]);
         }
 
-        var result = await SendToAllAsync(target, recipients, type, payload, options, cancellationToken).ConfigureAwait(false);
+        var result = await SendToRecipientsAsync(target, recipients, type, payload, options, cancellationToken).ConfigureAwait(false);
         if (ReferenceEquals(target, Target.All) && host.Hooks.Wants<BroadcastSent>())
         {
             host.Hooks.Publish(new BroadcastSent(type, payload.Size, result));
@@ -225,7 +225,7 @@ internal sealed class MessageSender(
         return result;
     }
 
-    private async ValueTask<SendResult> SendToAllAsync(
+    private async ValueTask<SendResult> SendToRecipientsAsync(
         Target target,
         ImmutableArray<Target.Recipient> recipients,
         int type,
@@ -235,11 +235,11 @@ internal sealed class MessageSender(
     {
         if (options.Delivery == Delivery.Reliable)
         {
-            var content = ForAll();
-            var list = parts.Cut(content);
+            var content = CompressForRecipients();
+            var list = parts.CreatePartList(content);
             var body = EncodeForAll(MessageMode.Reliable, type, content, options, list);
             return new SendResult(list.IsEmpty
-                ? await SendReliableAsync(recipients, body, options, cancellationToken).ConfigureAwait(false)
+                ? await SendReliablyToRecipientsAsync(recipients, body, options, cancellationToken).ConfigureAwait(false)
                 : await SendLargeAsync(recipients, list, content, body, options, cancellationToken).ConfigureAwait(false));
         }
 
@@ -249,25 +249,25 @@ internal sealed class MessageSender(
             return new SendResult([.. recipients.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))]);
         }
 
-        var message = EncodeForAll(MessageMode.BestEffort, type, ForAll(), options, default);
+        var message = EncodeForAll(MessageMode.BestEffort, type, CompressForRecipients(), options, default);
         return new SendResult(await bestEffort.SendAsync(recipients, message, options, cancellationToken).ConfigureAwait(false));
 
-        MessagePayload ForAll() => options.MayCompress ? compression.CompressFor(recipients, payload) : payload;
+        MessagePayload CompressForRecipients() => options.MayCompress ? compression.CompressFor(recipients, payload) : payload;
     }
 
     private ReadOnlyMemory<byte> EncodeForAll(MessageMode mode, int type, in MessagePayload payload, SendOptions options, PartList list) =>
-        Envelope.EncodeBody(mode, type, PartSender.EndOf(payload, list), host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout, list);
+        Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout, list);
 
     /// <summary>Prepares a message for one node. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
     private LaneMessage Encode(MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList list) =>
         headers is null && list.IsEmpty
             ? new LaneMessage(mode, type, payload, timeout)
-            : new LaneMessage(Envelope.EncodeBody(mode, type, PartSender.EndOf(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list));
+            : new LaneMessage(Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list));
 
     /// <summary>
     /// Sends the parts of a payload that is too large for one frame, but not its tail. Returns the remaining timeout, and the failure if there was one.
     /// </summary>
-    private async ValueTask<(PartList Parts, TimeSpan TimeLeft, Answer? Obstacle)> SendAheadAsync(
+    private async ValueTask<(PartList Parts, TimeSpan TimeLeft, Answer? Failure)> SendPartsAsync(
         NodeInstance to, PartList list, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (list.IsEmpty)
@@ -276,9 +276,9 @@ internal sealed class MessageSender(
         }
 
         var start = host.TimeProvider.GetTimestamp();
-        var obstacle = await parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
-        var rest = timeout - host.TimeProvider.GetElapsedTime(start);
-        return (list, rest, obstacle ?? (rest <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
+        var failure = await parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
+        var remaining = timeout - host.TimeProvider.GetElapsedTime(start);
+        return (list, remaining, failure ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
     }
 
     /// <summary>
@@ -292,19 +292,19 @@ internal sealed class MessageSender(
 
         async Task<TargetResult> SendAsync(Target.Recipient recipient)
         {
-            if (recipient.Refusal is { } obstacle)
+            if (recipient.Refusal is { } refusal)
             {
-                return new TargetResult(recipient.Instance, obstacle.Outcome, obstacle.Error);
+                return new TargetResult(recipient.Instance, refusal.Outcome, refusal.Error);
             }
 
-            var ahead = await SendAheadAsync(recipient.Instance, list, payload, options.Timeout, cancellationToken).ConfigureAwait(false);
-            return ahead.Obstacle is { } missing
-                ? new TargetResult(recipient.Instance, missing.Outcome, missing.Error)
-                : (await SendReliablyAsync(recipient, new LaneMessage(body), options, ahead.TimeLeft, cancellationToken).ConfigureAwait(false)).Targets[0];
+            var partsResult = await SendPartsAsync(recipient.Instance, list, payload, options.Timeout, cancellationToken).ConfigureAwait(false);
+            return partsResult.Failure is { } failure
+                ? new TargetResult(recipient.Instance, failure.Outcome, failure.Error)
+                : (await SendReliablyAsync(recipient, new LaneMessage(body), options, partsResult.TimeLeft, cancellationToken).ConfigureAwait(false)).Targets[0];
         }
     }
 
-    private async Task<ImmutableArray<TargetResult>> SendReliableAsync(
+    private async Task<ImmutableArray<TargetResult>> SendReliablyToRecipientsAsync(
         ImmutableArray<Target.Recipient> recipients, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
     {
         var sends = recipients.Select(recipient => SendReliablyAsync(recipient, new LaneMessage(body), options, options.Timeout, cancellationToken).AsTask());

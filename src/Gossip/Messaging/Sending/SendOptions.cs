@@ -26,5 +26,5 @@ public sealed record SendOptions
     /// <summary>
     /// Whether a reliable message to an unreachable target fails after a few attempts, before its timeout. Set by senders that can try another target.
     /// </summary>
-    internal bool EndsEarly { get; init; }
+    internal bool FailsFast { get; init; }
 }

@@ -9,7 +9,7 @@ internal sealed class CompressedInput : PipeReader
 {
     private readonly PipeReader _compressed;
     private readonly Stream _decompressor;
-    private readonly PipeReader _plain;
+    private readonly PipeReader _decompressed;
     private readonly GossipStream _stream;
     private bool _isComplete;
 
@@ -18,30 +18,30 @@ internal sealed class CompressedInput : PipeReader
         _compressed = compressed;
         _stream = stream;
         _decompressor = compression.Decompress(compressed.AsStream(leaveOpen: true));
-        _plain = Create(_decompressor, new StreamPipeReaderOptions(leaveOpen: true));
+        _decompressed = Create(_decompressor, new StreamPipeReaderOptions(leaveOpen: true));
     }
 
-    public override bool TryRead(out ReadResult result) => _plain.TryRead(out result);
+    public override bool TryRead(out ReadResult result) => _decompressed.TryRead(out result);
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         try
         {
-            return await _plain.ReadAsync(cancellationToken).ConfigureAwait(false);
+            return await _decompressed.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException && !_isComplete)
         {
-            var ending = StreamEnd.Protocol($"the received bytes cannot be decompressed: {e.Message}");
+            var ending = StreamEnd.ProtocolViolation($"the received bytes cannot be decompressed: {e.Message}");
             _stream.Fail(ending);
             throw new StreamAbortedException(_stream.Peer, ending);
         }
     }
 
-    public override void AdvanceTo(SequencePosition consumed) => _plain.AdvanceTo(consumed);
+    public override void AdvanceTo(SequencePosition consumed) => _decompressed.AdvanceTo(consumed);
 
-    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => _plain.AdvanceTo(consumed, examined);
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => _decompressed.AdvanceTo(consumed, examined);
 
-    public override void CancelPendingRead() => _plain.CancelPendingRead();
+    public override void CancelPendingRead() => _decompressed.CancelPendingRead();
 
     public override void Complete(Exception? exception = null)
     {
@@ -49,7 +49,7 @@ internal sealed class CompressedInput : PipeReader
         {
             _isComplete = true;
             _compressed.Complete(exception);
-            _plain.Complete();
+            _decompressed.Complete();
             _decompressor.Dispose();
         }
     }

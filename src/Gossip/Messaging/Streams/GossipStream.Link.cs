@@ -12,12 +12,12 @@ public sealed partial class GossipStream
 {
     private readonly StreamLink _link;
     private readonly StreamState _state;
-    private readonly StreamSlot _place;
-    private readonly Pipe _received;
-    private readonly Pipe _written;
+    private readonly StreamSlot _slot;
+    private readonly Pipe _inputPipe;
+    private readonly Pipe _outputPipe;
     private readonly CancellationTokenSource _aborted = new();
-    private bool _outputIsComplete;
-    private bool _outputIsTaken;
+    private bool _isOutputComplete;
+    private bool _isOutputStopped;
     private bool _hasFailed;
 
     internal StreamKey Key { get; }
@@ -25,14 +25,14 @@ public sealed partial class GossipStream
     /// <summary>Cancelled when the stream is aborted.</summary>
     internal CancellationToken Aborted => _aborted.Token;
 
-    internal StreamSlot Place => _place;
+    internal StreamSlot Slot => _slot;
 
     internal bool IsUrgent => _state.IsUrgent;
 
-    internal bool IsOver => _state.IsOver;
+    internal bool IsFinished => _state.IsFinished;
 
     /// <summary>The number of received bytes, for tests.</summary>
-    internal long Received
+    internal long BytesReceived
     {
         get
         {
@@ -63,12 +63,12 @@ public sealed partial class GossipStream
         }
     }
 
-    internal void OnInputCompleted(Exception? why)
+    internal void OnInputCompleted(Exception? error)
     {
         lock (_link.Gate)
         {
-            _received.Writer.Complete();
-            _state.StopReading(why is null ? null : StreamEnd.By(why));
+            _inputPipe.Writer.Complete();
+            _state.StopReading(error is null ? null : StreamEnd.FromException(error));
             _link.Schedule(this);
         }
     }
@@ -81,14 +81,14 @@ public sealed partial class GossipStream
         }
     }
 
-    internal void OnOutputCompleted(Exception? why)
+    internal void OnOutputCompleted(Exception? error)
     {
         lock (_link.Gate)
         {
-            _outputIsComplete = true;
-            if (why is not null)
+            _isOutputComplete = true;
+            if (error is not null)
             {
-                _state.EndSending(StreamEnd.By(why));
+                _state.EndSending(StreamEnd.FromException(error));
             }
 
             _link.Schedule(this);
@@ -100,7 +100,7 @@ public sealed partial class GossipStream
     {
         lock (_link.Gate)
         {
-            FailLocked(ending, tell: true);
+            FailLocked(ending, notifyPeer: true);
         }
     }
 
@@ -108,9 +108,9 @@ public sealed partial class GossipStream
     {
         lock (_link.Gate)
         {
-            if (!_outputIsComplete && !_outputIsTaken)
+            if (!_isOutputComplete && !_isOutputStopped)
             {
-                FailLocked(StreamEnd.Disposed, tell: true);
+                FailLocked(StreamEnd.Disposed, notifyPeer: true);
             }
         }
     }
@@ -119,22 +119,22 @@ public sealed partial class GossipStream
 
     /// <summary>Aborts both directions on this side.</summary>
     /// <param name="ending">The reason.</param>
-    /// <param name="tell">Whether to abort the stream on the other side, too.</param>
-    internal void FailLocked(in StreamEnd ending, bool tell)
+    /// <param name="notifyPeer">Whether to abort the stream on the other side, too.</param>
+    internal void FailLocked(in StreamEnd ending, bool notifyPeer)
     {
-        if (!_hasFailed && !_state.IsOver)
+        if (!_hasFailed && !_state.IsFinished)
         {
             _hasFailed = true;
             _link.Counters.Aborted.Add();
             var error = new StreamAbortedException(Peer, ending);
             StopOutput(error); // stop the output first, so that no write can succeed after a read has failed
-            _received.Writer.Complete(error); // no effect when this direction had already ended normally
+            _inputPipe.Writer.Complete(error); // no effect when this direction had already ended normally
             _state.Abort(ending);
             _ = _aborted.CancelAsync().ContinueWith( // asynchronously, because the callbacks are user code; their exceptions are ignored
                 static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }
 
-        if (!tell)
+        if (!notifyPeer)
         {
             _state.Close();
         }
@@ -153,7 +153,7 @@ public sealed partial class GossipStream
         if (problem is not null)
         {
             _link.OnViolation(problem);
-            FailLocked(StreamEnd.Protocol(problem), tell: true);
+            FailLocked(StreamEnd.ProtocolViolation(problem), notifyPeer: true);
             return;
         }
 
@@ -167,7 +167,7 @@ public sealed partial class GossipStream
                 StopOutput(frame.Ending is { } stop ? new StreamAbortedException(Peer, stop) : null);
                 break;
             case MessageKind.StreamReset:
-                FailLocked(frame.Ending ?? StreamEnd.By(null), tell: false);
+                FailLocked(frame.Ending ?? StreamEnd.FromException(null), notifyPeer: false);
                 break;
             default:
                 break;
@@ -181,21 +181,21 @@ public sealed partial class GossipStream
     internal bool TryWriteFrame(in PacketHeader header, byte[] packet, out bool hasFrame)
     {
         ReadResult read = default;
-        var reads = !_outputIsTaken && _written.Reader.TryRead(out read);
-        var saying = _state.Next(read.Buffer.Length, _outputIsTaken || read.IsCompleted);
-        hasFrame = saying.Step != StreamStep.None;
-        var sent = hasFrame && _link.Connection.TrySendBulk(packet.AsSpan(0, Write(packet, header, saying, read.Buffer)));
-        if (reads)
+        var hasRead = !_isOutputStopped && _outputPipe.Reader.TryRead(out read);
+        var frame = _state.Next(read.Buffer.Length, _isOutputStopped || read.IsCompleted);
+        hasFrame = frame.Kind != StreamFrameKind.None;
+        var sent = hasFrame && _link.Connection.TrySendBulk(packet.AsSpan(0, Write(packet, header, frame, read.Buffer)));
+        if (hasRead)
         {
             // Do not mark unsent bytes as examined, or the pipe would not return them again until more bytes are written.
-            _written.Reader.AdvanceTo(sent && saying.Step == StreamStep.Data ? read.Buffer.GetPosition(saying.Length) : read.Buffer.Start);
+            _outputPipe.Reader.AdvanceTo(sent && frame.Kind == StreamFrameKind.Data ? read.Buffer.GetPosition(frame.Length) : read.Buffer.Start);
         }
 
         if (sent)
         {
-            _state.OnSent(saying);
-            _link.Counters.BytesOut.Add(saying.Length);
-            if (saying.Step == StreamStep.End)
+            _state.OnSent(frame);
+            _link.Counters.BytesOut.Add(frame.Length);
+            if (frame.Kind == StreamFrameKind.End)
             {
                 StopOutput(null);
             }
@@ -204,14 +204,14 @@ public sealed partial class GossipStream
         return sent || !hasFrame;
     }
 
-    private int Write(byte[] packet, in PacketHeader header, in StreamStepFrame saying, in ReadOnlySequence<byte> pending) => saying.Step switch
+    private int Write(byte[] packet, in PacketHeader header, in OutgoingStreamFrame frame, in ReadOnlySequence<byte> pending) => frame.Kind switch
     {
-        StreamStep.Answer => StreamPacket.WriteAnswer(packet, header, new(Peer, Key.Number), StreamVerdict.Accepted, _link.Window),
-        StreamStep.Data => StreamPacket.WriteData(packet, header, Key, saying.Offset, pending.Slice(0, saying.Length)),
-        StreamStep.Credit => StreamPacket.WriteFrame(packet, header, MessageKind.StreamCredit, Key, saying.Offset),
-        StreamStep.End => StreamPacket.WriteFrame(packet, header, MessageKind.StreamEnd, Key, saying.Offset, saying.Ending),
-        StreamStep.Stop => StreamPacket.WriteFrame(packet, header, MessageKind.StreamStop, Key, ending: saying.Ending),
-        _ => StreamPacket.WriteFrame(packet, header, MessageKind.StreamReset, Key, ending: saying.Ending),
+        StreamFrameKind.Answer => StreamPacket.WriteAnswer(packet, header, new(Peer, Key.Number), StreamVerdict.Accepted, _link.Window),
+        StreamFrameKind.Data => StreamPacket.WriteData(packet, header, Key, frame.Offset, pending.Slice(0, frame.Length)),
+        StreamFrameKind.Credit => StreamPacket.WriteFrame(packet, header, MessageKind.StreamCredit, Key, frame.Offset),
+        StreamFrameKind.End => StreamPacket.WriteFrame(packet, header, MessageKind.StreamEnd, Key, frame.Offset, frame.Ending),
+        StreamFrameKind.Stop => StreamPacket.WriteFrame(packet, header, MessageKind.StreamStop, Key, ending: frame.Ending),
+        _ => StreamPacket.WriteFrame(packet, header, MessageKind.StreamReset, Key, ending: frame.Ending),
     };
 
     private string? OnData(in StreamFrame frame)
@@ -223,11 +223,11 @@ public sealed partial class GossipStream
         }
 
         _link.Counters.BytesIn.Add(payload.Length);
-        if (!_state.Discards && !_hasFailed)
+        if (!_state.IsDiscardingInput && !_hasFailed)
         {
-            payload.CopyTo(_received.Writer.GetSpan(payload.Length));
-            _received.Writer.Advance(payload.Length);
-            var flushing = _received.Writer.FlushAsync(CancellationToken.None);
+            payload.CopyTo(_inputPipe.Writer.GetSpan(payload.Length));
+            _inputPipe.Writer.Advance(payload.Length);
+            var flushing = _inputPipe.Writer.FlushAsync(CancellationToken.None);
             _ = flushing.IsCompleted; // the flush never waits: the pipe needs no limit, because the receive window bounds its content
         }
 
@@ -239,12 +239,12 @@ public sealed partial class GossipStream
         var problem = _state.OnEnd(frame.Offset);
         if (problem is null && frame.Ending is { } ending)
         {
-            _received.Writer.Complete(new StreamAbortedException(Peer, ending));
+            _inputPipe.Writer.Complete(new StreamAbortedException(Peer, ending));
             _state.StopReading(null); // unread bytes are lost
         }
         else if (problem is null)
         {
-            _received.Writer.Complete();
+            _inputPipe.Writer.Complete();
         }
 
         return problem;
@@ -253,10 +253,10 @@ public sealed partial class GossipStream
     /// <summary>Stops reading from the output pipe. The writer's next flush reports completion, or throws <paramref name="error"/>.</summary>
     private void StopOutput(Exception? error)
     {
-        if (!_outputIsTaken)
+        if (!_isOutputStopped)
         {
-            _outputIsTaken = true;
-            _written.Reader.Complete(error);
+            _isOutputStopped = true;
+            _outputPipe.Reader.Complete(error);
         }
     }
 }

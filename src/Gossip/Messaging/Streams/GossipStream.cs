@@ -17,20 +17,20 @@ namespace Gossip;
 [SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the stream has ended.")]
 public sealed partial class GossipStream : IDuplexPipe, IAsyncDisposable
 {
-    internal GossipStream(StreamLink link, StreamKey key, StreamState state, StreamParameters terms, StreamSlot place)
+    internal GossipStream(StreamLink link, StreamKey key, StreamState state, StreamParameters parameters, StreamSlot slot)
     {
         _link = link;
         _state = state;
-        _place = place;
+        _slot = slot;
         Key = key;
-        Type = terms.Type;
-        Headers = terms.Headers;
-        _received = new Pipe(terms.InputPipe);
-        _written = new Pipe(terms.OutputPipe);
-        var (input, output) = (new StreamInput(_received.Reader, this), new StreamOutput(_written.Writer, this));
-        var isPlain = terms.Compression == StreamCompression.None;
-        Input = isPlain ? input : new CompressedInput(input, terms.Compression, this);
-        Output = isPlain ? output : new CompressedOutput(output, terms.Compression);
+        Type = parameters.Type;
+        Headers = parameters.Headers;
+        _inputPipe = new Pipe(parameters.InputPipe);
+        _outputPipe = new Pipe(parameters.OutputPipe);
+        var (input, output) = (new StreamInput(_inputPipe.Reader, this), new StreamOutput(_outputPipe.Writer, this));
+        var isUncompressed = parameters.Compression == StreamCompression.None;
+        Input = isUncompressed ? input : new CompressedInput(input, parameters.Compression, this);
+        Output = isUncompressed ? output : new CompressedOutput(output, parameters.Compression);
     }
 
     /// <summary>
@@ -69,7 +69,7 @@ public sealed partial class GossipStream : IDuplexPipe, IAsyncDisposable
     /// stream that has ended.
     /// </summary>
     /// <param name="reason">The reason. The other side receives the exception's message, truncated to 2048 bytes of UTF-8. Default: none.</param>
-    public void Abort(Exception? reason = null) => Fail(StreamEnd.By(reason));
+    public void Abort(Exception? reason = null) => Fail(StreamEnd.FromException(reason));
 
     /// <summary>
     /// Releases the stream. If <see cref="Output"/> is complete, written bytes are still sent, and unread bytes are dropped. Otherwise the stream is

@@ -10,7 +10,7 @@ public sealed partial class GossipStreams
     /// <summary>
     /// The buffer size for a refusal packet, in bytes. It can be small, because the reasons are short texts based on <see cref="Refusal"/>.
     /// </summary>
-    private const int MaxRefusal = 256;
+    private const int MaxRefusalSize = 256;
 
     private PacketHeader Header => _host.Header() with { Kind = PacketKind.Stream };
 
@@ -20,7 +20,7 @@ public sealed partial class GossipStreams
         var reader = new WireReader(packet[PacketHeader.Size..]);
         while (reader.Next())
         {
-            if (reader.Type == WireType.Bytes && !TryTake((MessageKind)reader.Field, header.Sender, reader.Bytes, connection))
+            if (reader.Type == WireType.Bytes && !TryHandleMessage((MessageKind)reader.Field, header.Sender, reader.Bytes, connection))
             {
                 Counters.Dropped.Add();
                 _host.Logger.MalformedStreamFrame((MessageKind)reader.Field, header.Sender);
@@ -32,11 +32,11 @@ public sealed partial class GossipStreams
     internal void OnUndeliverable(ReadOnlySpan<byte> packet) => _opener.OnUndeliverable(packet);
 
     /// <summary>Resumes sending on a connection whose send queue has room again.</summary>
-    internal void OnRoom(ITransportConnection connection)
+    internal void OnSendSpaceAvailable(ITransportConnection connection)
     {
         if (_links.TryGetValue(connection.Id, out var link))
         {
-            link.OnRoom();
+            link.OnSendSpaceAvailable();
         }
     }
 
@@ -45,7 +45,7 @@ public sealed partial class GossipStreams
     {
         if (_links.TryRemove(connection.Id, out var link))
         {
-            link.FailAll(StreamEnd.ConnectionLost, tell: false);
+            link.FailAll(StreamEnd.ConnectionLost, notifyPeer: false);
         }
     }
 
@@ -62,12 +62,12 @@ public sealed partial class GossipStreams
             var isGone = PendingDeliveries.IsGone(view, link.Peer) && view.Find(link.Peer.Id)?.State != MemberState.Left;
             if (isGone || hasLeft || view.Local.Instance != link.Self)
             {
-                link.FailAll(StreamEnd.MemberGone, tell: true);
+                link.FailAll(StreamEnd.MemberGone, notifyPeer: true);
             }
         }
     }
 
-    private bool TryTake(MessageKind kind, NodeInstance sender, ReadOnlySpan<byte> source, ITransportConnection connection)
+    private bool TryHandleMessage(MessageKind kind, NodeInstance sender, ReadOnlySpan<byte> source, ITransportConnection connection)
     {
         switch (kind)
         {
@@ -95,7 +95,7 @@ public sealed partial class GossipStreams
                     return false;
                 }
 
-                if (!_links.TryGetValue(connection.Id, out var link) || link.Peer != sender || !link.TryTake(kind, frame))
+                if (!_links.TryGetValue(connection.Id, out var link) || link.Peer != sender || !link.TryDispatch(kind, frame))
                 {
                     Counters.Dropped.Add(); // usually a frame that was sent before its stream ended here
                 }
@@ -116,15 +116,15 @@ public sealed partial class GossipStreams
             return;
         }
 
-        if (FindRefusal(open, out var handler) is { } obstacle)
+        if (FindRefusal(open, out var handler) is { } refusal)
         {
-            Refuse(sender, address.Sequence, obstacle, connection);
+            Refuse(sender, address.Sequence, refusal, connection);
             return;
         }
 
-        var key = new StreamKey(address.Sequence, IsOwn: false);
-        var link = LinkOf(connection, sender);
-        if (link.Has(key))
+        var key = new StreamKey(address.Sequence, IsLocallyOpened: false);
+        var link = GetOrCreateLink(connection, sender);
+        if (link.Contains(key))
         {
             Counters.Dropped.Add(); // the frame arrived twice
             return;
@@ -136,12 +136,12 @@ public sealed partial class GossipStreams
             return;
         }
 
-        var terms = new StreamParameters(open.Type, open.ReadHeaders(), (StreamCompression)open.Compression, _inputPipe, _outputPipe);
-        var place = new StreamSlot(_quota, sender.Id, holders: 2);
-        var stream = new GossipStream(link, key, new StreamState(open.Window, _options.Window, owesAnswer: true), terms, place);
+        var parameters = new StreamParameters(open.Type, open.ReadHeaders(), (StreamCompression)open.Compression, _inputPipe, _outputPipe);
+        var slot = new StreamSlot(_quota, sender.Id, holders: 2);
+        var stream = new GossipStream(link, key, new StreamState(open.Window, _options.Window, isAnswerPending: true), parameters, slot);
         Counters.Accepted.Add();
         link.Add(stream);
-        _pulse.Start();
+        _keepAlive.Start();
         _ = Task.Run(() => RunAsync(stream, handler!));
     }
 
@@ -151,7 +151,7 @@ public sealed partial class GossipStreams
         handler = null;
         if (open.Address.Target != _host.Self)
         {
-            return (StreamVerdict.Refused, Refusal.Generation);
+            return (StreamVerdict.Refused, Refusal.WrongGeneration);
         }
 
         if (_stopping)
@@ -164,14 +164,14 @@ public sealed partial class GossipStreams
             return (StreamVerdict.NoHandler, null);
         }
 
-        return ((StreamCompression)open.Compression).IsKnown() ? null : (StreamVerdict.Refused, Refusal.Compression);
+        return ((StreamCompression)open.Compression).IsKnown() ? null : (StreamVerdict.Refused, Refusal.UnknownCompressionPrefix);
     }
 
-    private void Refuse(NodeInstance sender, ulong number, (StreamVerdict Verdict, string? Reason) obstacle, ITransportConnection connection)
+    private void Refuse(NodeInstance sender, ulong number, (StreamVerdict Verdict, string? Reason) refusal, ITransportConnection connection)
     {
         Counters.Refused.Add();
-        Span<byte> packet = stackalloc byte[MaxRefusal];
-        var size = StreamPacket.WriteAnswer(packet, Header, new DeliveryAddress(sender, number), obstacle.Verdict, reason: obstacle.Reason);
+        Span<byte> packet = stackalloc byte[MaxRefusalSize];
+        var size = StreamPacket.WriteAnswer(packet, Header, new DeliveryAddress(sender, number), refusal.Verdict, reason: refusal.Reason);
         _ = connection.TrySend(packet[..size]); // if the send queue is full, the refusal is lost and the peer's request times out
     }
 
@@ -187,7 +187,7 @@ public sealed partial class GossipStreams
         {
             if (answer.Verdict == StreamVerdict.Accepted)
             {
-                RejectLate(number, connection);
+                ResetAbandonedStream(number, connection);
             }
 
             return;
@@ -195,26 +195,26 @@ public sealed partial class GossipStreams
 
         if (answer.Verdict != StreamVerdict.Accepted)
         {
-            pending.Place.Release();
+            pending.Slot.Release();
             pending.Done.TrySetException(answer.Verdict == StreamVerdict.NoHandler
-                ? new NoHandlerException(sender, pending.Terms.Type, "stream")
+                ? new NoHandlerException(sender, pending.Parameters.Type, "stream")
                 : new RequestRefusedException(sender, answer.Reason));
             return;
         }
 
-        var link = LinkOf(connection, sender);
+        var link = GetOrCreateLink(connection, sender);
         var stream = new GossipStream(
-            link, new StreamKey(number, IsOwn: true), new StreamState(answer.Window, _options.Window, owesAnswer: false), pending.Terms, pending.Place);
+            link, new StreamKey(number, IsLocallyOpened: true), new StreamState(answer.Window, _options.Window, isAnswerPending: false), pending.Parameters, pending.Slot);
         link.Add(stream);
-        _pulse.Start();
+        _keepAlive.Start();
         pending.Done.TrySetResult(stream);
     }
 
     /// <summary>Resets a stream that was accepted after its opener had stopped waiting. The other side would otherwise keep it open forever.</summary>
-    private void RejectLate(ulong number, ITransportConnection connection)
+    private void ResetAbandonedStream(ulong number, ITransportConnection connection)
     {
-        Span<byte> packet = stackalloc byte[MaxRefusal];
-        var size = StreamPacket.WriteFrame(packet, Header, MessageKind.StreamReset, new StreamKey(number, IsOwn: true), ending: StreamEnd.GivenUp);
+        Span<byte> packet = stackalloc byte[MaxRefusalSize];
+        var size = StreamPacket.WriteFrame(packet, Header, MessageKind.StreamReset, new StreamKey(number, IsLocallyOpened: true), ending: StreamEnd.OpenAbandoned);
         if (!connection.TrySend(packet[..size]))
         {
             connection.Close(new IOException("A stream reset could not be queued, because the peer is not reading from the connection."));
@@ -225,7 +225,7 @@ public sealed partial class GossipStreams
     /// Gets or creates the <see cref="StreamLink"/> of a connection. If the node or generation at either end has changed, the connection's existing
     /// streams are aborted.
     /// </summary>
-    private StreamLink LinkOf(ITransportConnection connection, NodeInstance sender)
+    private StreamLink GetOrCreateLink(ITransportConnection connection, NodeInstance sender)
     {
         if (_links.TryGetValue(connection.Id, out var link))
         {
@@ -234,7 +234,7 @@ public sealed partial class GossipStreams
                 return link;
             }
 
-            link.FailAll(StreamEnd.MemberGone, tell: false);
+            link.FailAll(StreamEnd.MemberGone, notifyPeer: false);
         }
 
         return _links[connection.Id] = new StreamLink(connection, _host.Self, sender, _options.Window, _host, Counters);
@@ -266,7 +266,7 @@ public sealed partial class GossipStreams
     /// <summary>Runs a handler, and then releases its stream. Never throws: an exception from the handler aborts the stream.</summary>
     private async Task RunAsync(GossipStream stream, Func<GossipStream, CancellationToken, Task> handler)
     {
-        _handled.Value = stream;
+        _currentStream.Value = stream;
         try
         {
             await HandleAsync(stream, handler).ConfigureAwait(false);
@@ -279,10 +279,10 @@ public sealed partial class GossipStreams
                 _host.Logger.StreamHandlerFailed(stream.Type, stream.Peer, e);
             }
 
-            stream.Fail(StreamEnd.OfHandler(e));
+            stream.Fail(StreamEnd.FromHandlerException(e));
         }
 
         await stream.DisposeAsync().ConfigureAwait(false);
-        stream.Place.Release();
+        stream.Slot.Release();
     }
 }

@@ -15,13 +15,13 @@ namespace Gossip;
 [SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the node has stopped.")]
 public sealed partial class GossipStreams
 {
-    private readonly AsyncLocal<GossipStream?> _handled = new(); // the stream whose handler is running in the current async flow
+    private readonly AsyncLocal<GossipStream?> _currentStream = new(); // the stream whose handler is running in the current async flow
     private readonly IMessagingHost _host;
     private readonly GossipMessaging _messages;
     private readonly StreamingOptions _options;
     private readonly StreamQuota _quota;
     private readonly StreamOpener _opener;
-    private readonly StreamKeepAlive _pulse;
+    private readonly StreamKeepAlive _keepAlive;
     private readonly PipeOptions _inputPipe = new(pauseWriterThreshold: 0, useSynchronizationContext: false); // bounded by the receive window
     private readonly PipeOptions _outputPipe;
     private readonly ConcurrentDictionary<int, Func<GossipStream, CancellationToken, Task>> _handlers = new();
@@ -36,7 +36,7 @@ public sealed partial class GossipStreams
         _host = host;
         _quota = new StreamQuota(options.MaxStreams, options.MaxStreamsPerPeer);
         _opener = new StreamOpener(host, _stopped.Token);
-        _pulse = new StreamKeepAlive(host.TimeProvider, SendKeepAlives);
+        _keepAlive = new StreamKeepAlive(host.TimeProvider, SendKeepAlives);
         _outputPipe = new PipeOptions(
             pauseWriterThreshold: options.SendBuffer, resumeWriterThreshold: options.SendBuffer / 2, useSynchronizationContext: false);
     }
@@ -47,7 +47,7 @@ public sealed partial class GossipStreams
     internal StreamCounters Counters { get; } = new();
 
     /// <summary>The number of entries in all collections that track streams. Tests check that it returns to zero, to detect leaks.</summary>
-    internal int Kept => _links.Values.Sum(static link => link.Count) + _opener.Count + _quota.Count + _quota.Peers;
+    internal int TrackedEntryCount => _links.Values.Sum(static link => link.Count) + _opener.Count + _quota.Count + _quota.PeerCount;
 
     /// <summary>Registers the handler for incoming streams of one type.</summary>
     /// <param name="type">
@@ -86,10 +86,10 @@ public sealed partial class GossipStreams
     {
         MessageTypeNumber.Checked(type);
         options ??= StreamOptions.Default;
-        return _messages.Outbound.IsEmpty ? OpenCoreAsync(to, type, options, cancellationToken) : OpenThroughAsync(to, type, options, cancellationToken);
+        return _messages.Outbound.IsEmpty ? OpenCoreAsync(to, type, options, cancellationToken) : OpenWithMiddlewareAsync(to, type, options, cancellationToken);
     }
 
-    private async Task<GossipStream> OpenThroughAsync(NodeId to, int type, StreamOptions options, CancellationToken cancellationToken)
+    private async Task<GossipStream> OpenWithMiddlewareAsync(NodeId to, int type, StreamOptions options, CancellationToken cancellationToken)
     {
         var message = new OutboundMessage
         {
@@ -105,7 +105,7 @@ public sealed partial class GossipStreams
         return result.Stream ?? throw new InvalidOperationException("An outbound middleware returned no stream for a request to open one. Return the result of next.");
 
         async ValueTask<OutboundResult> OpenAsync(OutboundMessage message, CancellationToken token) => new(await OpenCoreAsync(
-            message.Target.OnlyNode is { IsNone: false } node
+            message.Target.SingleNodeId is { IsNone: false } node
                 ? node
                 : throw new InvalidOperationException("An outbound middleware changed the target of a stream to something other than a single node. Use Target.Node(id)."),
             MessageTypeNumber.Checked(message.Type),
@@ -128,7 +128,7 @@ public sealed partial class GossipStreams
 
         _host.ThrowIfNotMember();
         cancellationToken.ThrowIfCancellationRequested();
-        var recipient = Target.Recipient.Of(_host.View, to).OrClient(_host.Clients);
+        var recipient = Target.Recipient.Of(_host.View, to).ResolveClient(_host.Clients);
         var target = recipient.Instance;
         if (to == _host.Self.Id || recipient.Refusal is not null)
         {
@@ -140,9 +140,9 @@ public sealed partial class GossipStreams
             throw new RequestRefusedException(target, $"on this node, {limit}");
         }
 
-        var terms = new StreamParameters(type, options.Headers ?? MessageLimits.EmptyHeaders, options.Compression, _inputPipe, _outputPipe);
-        var place = new StreamSlot(_quota, to, holders: 1);
-        var stream = await _opener.OpenAsync(target, terms, _options.Window, options, place, cancellationToken).ConfigureAwait(false);
+        var parameters = new StreamParameters(type, options.Headers ?? MessageLimits.EmptyHeaders, options.Compression, _inputPipe, _outputPipe);
+        var slot = new StreamSlot(_quota, to, holders: 1);
+        var stream = await _opener.OpenAsync(target, parameters, _options.Window, options, slot, cancellationToken).ConfigureAwait(false);
         Counters.Opened.Add();
         return stream;
     }
@@ -152,7 +152,7 @@ public sealed partial class GossipStreams
     /// </summary>
     internal void ExcludeCaller()
     {
-        _handled.Value?.Place.ReleaseEarly();
+        _currentStream.Value?.Slot.ReleaseEarly();
     }
 
     /// <summary>
@@ -175,10 +175,10 @@ public sealed partial class GossipStreams
         _opener.FailAll(static () => new GossipStoppedException());
         foreach (var link in _links.Values)
         {
-            link.FailAll(StreamEnd.Stopping, tell: true);
+            link.FailAll(StreamEnd.Stopping, notifyPeer: true);
         }
 
-        _pulse.Stop();
+        _keepAlive.Stop();
     }
 
     /// <summary>Sends a keep-alive on each connection that has streams, so that the connection is not closed as idle.</summary>
@@ -190,7 +190,7 @@ public sealed partial class GossipStreams
         {
             if (PendingDeliveries.IsGone(view, link.Peer))
             {
-                link.FailAll(StreamEnd.MemberGone, tell: true); // the member left without ending its streams
+                link.FailAll(StreamEnd.MemberGone, notifyPeer: true); // the member left without ending its streams
             }
             else if (link.Count > 0)
             {

@@ -4,16 +4,16 @@ namespace Gossip.Messaging;
 /// A pending request to open a stream. It is completed by the other side's answer, a timeout, cancellation, or the loss of the other node. If these
 /// race, the first to call <see cref="TryClaim"/> wins.
 /// </summary>
-internal sealed class PendingOpen(NodeInstance target, StreamParameters terms, StreamSlot place)
+internal sealed class PendingOpen(NodeInstance target, StreamParameters parameters, StreamSlot slot)
 {
     private int _claimed;
     private int _failures;
 
     public NodeInstance Target => target;
 
-    public StreamParameters Terms => terms;
+    public StreamParameters Parameters => parameters;
 
-    public StreamSlot Place => place;
+    public StreamSlot Slot => slot;
 
     /// <summary>The packet that opens the stream. It is kept for retries, in case sending fails.</summary>
     public byte[] Packet { get; init; } = [];
@@ -23,7 +23,7 @@ internal sealed class PendingOpen(NodeInstance target, StreamParameters terms, S
     public bool IsClaimed => Volatile.Read(ref _claimed) != 0;
 
     /// <summary>Whether the latest attempt to send the packet failed.</summary>
-    public bool IsUnsent { get; private set; }
+    public bool HasSendFailed { get; private set; }
 
     public bool TryClaim() => Interlocked.Exchange(ref _claimed, 1) == 0;
 
@@ -32,18 +32,18 @@ internal sealed class PendingOpen(NodeInstance target, StreamParameters terms, S
     {
         if (TryClaim())
         {
-            place.Release();
+            slot.Release();
             Done.TrySetException(error);
         }
     }
 
-    public void OnSent() => IsUnsent = false;
+    public void OnSending() => HasSendFailed = false;
 
     /// <summary>Records that the packet could not be sent.</summary>
     /// <returns>The time to wait before it is sent again.</returns>
-    public TimeSpan OnUnsent()
+    public TimeSpan OnSendFailed()
     {
-        IsUnsent = true;
+        HasSendFailed = true;
         return RetrySchedule.AfterFailure(Interlocked.Increment(ref _failures));
     }
 }

@@ -40,7 +40,7 @@ internal sealed class StreamAdapter(GossipStream stream) : Stream
     {
         try
         {
-            Demand(await stream.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false), cancellationToken);
+            ThrowIfCanceledOrCompleted(await stream.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false), cancellationToken);
         }
         catch (StreamAbortedException e)
         {
@@ -52,7 +52,7 @@ internal sealed class StreamAdapter(GossipStream stream) : Stream
     {
         try
         {
-            Demand(await stream.Output.FlushAsync(cancellationToken).ConfigureAwait(false), cancellationToken);
+            ThrowIfCanceledOrCompleted(await stream.Output.FlushAsync(cancellationToken).ConfigureAwait(false), cancellationToken);
         }
         catch (StreamAbortedException e)
         {
@@ -87,7 +87,7 @@ internal sealed class StreamAdapter(GossipStream stream) : Stream
         base.Dispose(disposing);
     }
 
-    private static void Demand(FlushResult result, CancellationToken cancellationToken)
+    private static void ThrowIfCanceledOrCompleted(FlushResult result, CancellationToken cancellationToken)
     {
         if (result.IsCanceled)
         {

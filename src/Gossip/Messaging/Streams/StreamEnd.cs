@@ -11,16 +11,16 @@ internal readonly record struct StreamEnd(StreamAbortReason Reason, string Text)
     public static readonly StreamEnd MemberGone = new(StreamAbortReason.MemberGone, "the member left, died or restarted");
 
     /// <summary>The node that opened the stream stopped waiting for the other side to accept it.</summary>
-    public static readonly StreamEnd GivenUp = new(StreamAbortReason.Aborted, "the node that opened it stopped waiting");
+    public static readonly StreamEnd OpenAbandoned = new(StreamAbortReason.Aborted, "the node that opened it stopped waiting");
 
     /// <summary>Creates the reason from an exception supplied by user code. The exception's message is truncated to fit in a frame.</summary>
-    public static StreamEnd By(Exception? error) =>
-        new(StreamAbortReason.Aborted, Cut(error is null ? "no reason given" : error.Message));
+    public static StreamEnd FromException(Exception? error) =>
+        new(StreamAbortReason.Aborted, Sanitize(error is null ? "no reason given" : error.Message));
 
-    public static StreamEnd OfHandler(Exception error) =>
-        new(StreamAbortReason.HandlerFailed, Cut($"{error.GetType().FullName}: {error.Message}"));
+    public static StreamEnd FromHandlerException(Exception error) =>
+        new(StreamAbortReason.HandlerFailed, Sanitize($"{error.GetType().FullName}: {error.Message}"));
 
-    public static StreamEnd Protocol(string problem) => new(StreamAbortReason.Protocol, Cut(problem));
+    public static StreamEnd ProtocolViolation(string problem) => new(StreamAbortReason.Protocol, Sanitize(problem));
 
     /// <summary>
     /// Decodes the reason that the other side sent. Unknown values from later versions, and values that are only used locally, become
@@ -30,5 +30,5 @@ internal readonly record struct StreamEnd(StreamAbortReason Reason, string Text)
         reason is >= (int)StreamAbortReason.Aborted and <= (int)StreamAbortReason.Protocol ? (StreamAbortReason)reason : StreamAbortReason.Aborted,
         UntrustedText.Clean(System.Text.Encoding.UTF8.GetString(text)));
 
-    private static string Cut(string text) => MessageLimits.Cut(UntrustedText.Clean(text), MessageLimits.MaxErrorBytes);
+    private static string Sanitize(string text) => MessageLimits.Truncate(UntrustedText.Clean(text), MessageLimits.MaxErrorBytes);
 }

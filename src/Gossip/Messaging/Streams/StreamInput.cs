@@ -9,12 +9,12 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeReader
 {
-    private ReadOnlySequence<byte> _shown;
+    private ReadOnlySequence<byte> _lastBuffer;
 
     public override bool TryRead(out ReadResult result)
     {
         var read = pipe.TryRead(out result);
-        _shown = result.Buffer;
+        _lastBuffer = result.Buffer;
         return read;
     }
 
@@ -28,8 +28,8 @@ internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeRe
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
-        var count = _shown.Slice(_shown.Start, consumed).Length;
-        _shown = default;
+        var count = _lastBuffer.Slice(_lastBuffer.Start, consumed).Length;
+        _lastBuffer = default;
         pipe.AdvanceTo(consumed, examined);
         stream.OnConsumed(count);
     }
@@ -39,7 +39,7 @@ internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeRe
     /// <summary>Ends reading. If the sender has not finished yet, it is told to stop, with the exception as the reason.</summary>
     public override void Complete(Exception? exception = null)
     {
-        _shown = default;
+        _lastBuffer = default;
         stream.OnInputCompleted(exception);
         pipe.Complete();
     }
@@ -48,7 +48,7 @@ internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeRe
 
     private ReadResult OnRead(ReadResult result)
     {
-        _shown = result.Buffer;
+        _lastBuffer = result.Buffer;
         return result;
     }
 }

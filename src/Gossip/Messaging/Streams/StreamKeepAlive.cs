@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 /// Runs the keep-alive callback periodically while the node has streams. Without keep-alives, the connection of a silent stream would be closed after the
 /// connection's idle timeout. The timer stops when the callback reports that there are no streams.
 /// </summary>
-internal sealed class StreamKeepAlive(TimeProvider time, Func<bool> beat)
+internal sealed class StreamKeepAlive(TimeProvider time, Func<bool> sendKeepAlives)
 {
     /// <summary>The keep-alive interval. It is a third of the shortest idle timeout, so one lost keep-alive does not close the connection.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
@@ -20,7 +20,7 @@ internal sealed class StreamKeepAlive(TimeProvider time, Func<bool> beat)
         {
             if (!_isStopped)
             {
-                _timer ??= time.CreateTimer(static pulse => ((StreamKeepAlive)pulse!).SendKeepAlives(), this, Period, Timeout.InfiniteTimeSpan);
+                _timer ??= time.CreateTimer(static state => ((StreamKeepAlive)state!).SendKeepAlives(), this, Period, Timeout.InfiniteTimeSpan);
             }
         }
     }
@@ -38,7 +38,7 @@ internal sealed class StreamKeepAlive(TimeProvider time, Func<bool> beat)
     {
         lock (_gate)
         {
-            if (beat())
+            if (sendKeepAlives())
             {
                 _timer?.Change(Period, Timeout.InfiniteTimeSpan);
             }

@@ -39,7 +39,7 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
         }
     }
 
-    public bool Has(StreamKey key)
+    public bool Contains(StreamKey key)
     {
         lock (Gate)
         {
@@ -55,7 +55,7 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
             _streams.Add(stream.Key, stream);
             if (_isClosed)
             {
-                stream.FailLocked(StreamEnd.ConnectionLost, tell: false);
+                stream.FailLocked(StreamEnd.ConnectionLost, notifyPeer: false);
             }
 
             Schedule(stream);
@@ -63,7 +63,7 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
     }
 
     /// <summary>Passes a frame to its stream. Returns false when the stream is unknown or has ended.</summary>
-    public bool TryTake(MessageKind kind, in StreamFrame frame)
+    public bool TryDispatch(MessageKind kind, in StreamFrame frame)
     {
         lock (Gate)
         {
@@ -78,7 +78,7 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
     }
 
     /// <summary>Resumes sending when the connection's send queue has room again.</summary>
-    public void OnRoom()
+    public void OnSendSpaceAvailable()
     {
         lock (Gate)
         {
@@ -88,15 +88,15 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
 
     /// <summary>Aborts all streams.</summary>
     /// <param name="ending">The reason.</param>
-    /// <param name="tell">Whether to abort them on the other side, too. False when the connection has ended.</param>
-    public void FailAll(in StreamEnd ending, bool tell)
+    /// <param name="notifyPeer">Whether to abort them on the other side, too. False when the connection has ended.</param>
+    public void FailAll(in StreamEnd ending, bool notifyPeer)
     {
         lock (Gate)
         {
-            _isClosed |= !tell;
+            _isClosed |= !notifyPeer;
             foreach (var stream in _streams.Values.ToArray())
             {
-                stream.FailLocked(ending, tell);
+                stream.FailLocked(ending, notifyPeer);
             }
         }
     }
@@ -116,7 +116,7 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
     /// </summary>
     public void Schedule(GossipStream stream)
     {
-        if (stream.IsOver)
+        if (stream.IsFinished)
         {
             Remove(stream);
             return;
@@ -142,7 +142,7 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
             while (_schedule.TryPeek(out var stream) && stream.TryWriteFrame(header, packet, out var hasFrame))
             {
                 _schedule.Remove();
-                if (stream.IsOver)
+                if (stream.IsFinished)
                 {
                     Remove(stream);
                 }
@@ -164,7 +164,7 @@ internal sealed class StreamLink(ITransportConnection connection, NodeInstance s
         if (_streams.TryGetValue(stream.Key, out var present) && present == stream)
         {
             _streams.Remove(stream.Key);
-            stream.Place.Release();
+            stream.Slot.Release();
         }
     }
 }

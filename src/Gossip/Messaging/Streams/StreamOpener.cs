@@ -16,13 +16,13 @@ internal sealed class StreamOpener(IMessagingHost host, CancellationToken stoppe
 
     /// <summary>Opens a stream to a node.</summary>
     public async Task<GossipStream> OpenAsync(
-        NodeInstance target, StreamParameters terms, int window, StreamOptions options, StreamSlot place, CancellationToken cancellationToken)
+        NodeInstance target, StreamParameters parameters, int window, StreamOptions options, StreamSlot slot, CancellationToken cancellationToken)
     {
         var number = Interlocked.Increment(ref _lastNumber);
         var header = host.Header() with { Kind = PacketKind.Stream };
-        var pending = new PendingOpen(target, terms, place)
+        var pending = new PendingOpen(target, parameters, slot)
         {
-            Packet = StreamPacket.WriteOpen(header, new DeliveryAddress(target, number), terms.Type, window, (int)terms.Compression, terms.Headers),
+            Packet = StreamPacket.WriteOpen(header, new DeliveryAddress(target, number), parameters.Type, window, (int)parameters.Compression, parameters.Headers),
         };
         _pending[number] = pending;
         try
@@ -32,7 +32,7 @@ internal sealed class StreamOpener(IMessagingHost host, CancellationToken stoppe
         }
         catch (TimeoutException)
         {
-            pending.Fail(pending.IsUnsent
+            pending.Fail(pending.HasSendFailed
                 ? new MemberUnreachableException(target, $"no connection within {options.Timeout}")
                 : new RequestTimeoutException(target, options.Timeout));
             return await pending.Done.Task.ConfigureAwait(false); // the answer may have arrived at the same time
@@ -43,7 +43,7 @@ internal sealed class StreamOpener(IMessagingHost host, CancellationToken stoppe
             await ((Task)pending.Done.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (pending.Done.Task.IsCompletedSuccessfully)
             {
-                (await pending.Done.Task.ConfigureAwait(false)).Fail(StreamEnd.GivenUp); // the answer arrived at the same time
+                (await pending.Done.Task.ConfigureAwait(false)).Fail(StreamEnd.OpenAbandoned); // the answer arrived at the same time
             }
 
             throw;
@@ -108,7 +108,7 @@ internal sealed class StreamOpener(IMessagingHost host, CancellationToken stoppe
             return;
         }
 
-        pending.OnSent();
+        pending.OnSending();
         var sent = view.Find(target.Id) is { } member
             ? host.Transport.TrySendFrame(member.Endpoint, pending.Packet)
             : host.Clients.TrySend(target, pending.Packet);
@@ -120,7 +120,7 @@ internal sealed class StreamOpener(IMessagingHost host, CancellationToken stoppe
 
     private async Task RetryAsync(PendingOpen pending)
     {
-        await Task.Delay(pending.OnUnsent(), host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(pending.OnSendFailed(), host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!pending.IsClaimed && !stopped.IsCancellationRequested)
         {
             Transmit(pending);

@@ -20,7 +20,7 @@ internal sealed class StreamQuota(int limit, int limitPerPeer)
     }
 
     /// <summary>The number of peers that have at least one stream.</summary>
-    public int Peers
+    public int PeerCount
     {
         get
         {
@@ -37,13 +37,13 @@ internal sealed class StreamQuota(int limit, int limitPerPeer)
     {
         lock (_gate)
         {
-            var own = _peers.GetValueOrDefault(peer);
-            if (_count >= limit || own >= limitPerPeer)
+            var peerStreams = _peers.GetValueOrDefault(peer);
+            if (_count >= limit || peerStreams >= limitPerPeer)
             {
                 return _count >= limit ? $"StreamingOptions.{nameof(StreamingOptions.MaxStreams)} allows {limit} open streams" : $"StreamingOptions.{nameof(StreamingOptions.MaxStreamsPerPeer)} allows {limitPerPeer} open streams with one node";
             }
 
-            _peers[peer] = own + 1;
+            _peers[peer] = peerStreams + 1;
             _count++;
             return null;
         }

@@ -8,20 +8,20 @@ internal sealed class StreamSchedule<T>
     where T : class
 {
     private readonly DistinctQueue _urgent = new();
-    private readonly DistinctQueue _bulk = new();
+    private readonly DistinctQueue _normal = new();
 
     /// <summary>Appends a stream to the urgent or the normal queue, unless it is in that queue already.</summary>
-    public void Add(T stream, bool urgent) => (urgent ? _urgent : _bulk).Add(stream);
+    public void Add(T stream, bool urgent) => (urgent ? _urgent : _normal).Add(stream);
 
     /// <summary>Gets the stream that sends next.</summary>
-    public bool TryPeek([NotNullWhen(true)] out T? stream) => _urgent.TryPeek(out stream) || _bulk.TryPeek(out stream);
+    public bool TryPeek([NotNullWhen(true)] out T? stream) => _urgent.TryPeek(out stream) || _normal.TryPeek(out stream);
 
     /// <summary>Removes the stream that <see cref="TryPeek"/> returns.</summary>
     public void Remove()
     {
         if (!_urgent.Remove())
         {
-            _bulk.Remove();
+            _normal.Remove();
         }
     }
 

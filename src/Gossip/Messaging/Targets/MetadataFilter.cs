@@ -5,8 +5,8 @@ namespace Gossip;
 /// </summary>
 public sealed class MetadataFilter
 {
-    private const string Anything = "*";
-    private const char ContainsMark = '~';
+    private const string Wildcard = "*";
+    private const char ContainsPrefix = '~';
 
     private readonly Func<string, bool>? _condition; // null if any value matches
     private readonly string _criterion;
@@ -35,7 +35,7 @@ public sealed class MetadataFilter
     /// <param name="key">The key, which is case-sensitive.</param>
     /// <returns>The filter.</returns>
     /// <exception cref="ArgumentException">The key is empty.</exception>
-    public static MetadataFilter Exists(string key) => new(key, Anything, null);
+    public static MetadataFilter Exists(string key) => new(key, Wildcard, null);
 
     /// <summary>Creates a filter for values that contain a substring.</summary>
     /// <param name="key">The key, which is case-sensitive.</param>
@@ -45,7 +45,7 @@ public sealed class MetadataFilter
     public static MetadataFilter Contains(string key, string part)
     {
         ArgumentNullException.ThrowIfNull(part);
-        return new MetadataFilter(key, ContainsMark + part, text => text.Contains(part, StringComparison.Ordinal));
+        return new MetadataFilter(key, ContainsPrefix + part, text => text.Contains(part, StringComparison.Ordinal));
     }
 
     /// <summary>
@@ -60,8 +60,8 @@ public sealed class MetadataFilter
         ArgumentNullException.ThrowIfNull(criterion);
         return criterion switch
         {
-            Anything => Exists(key),
-            [ContainsMark, ..] => Contains(key, criterion[1..]),
+            Wildcard => Exists(key),
+            [ContainsPrefix, ..] => Contains(key, criterion[1..]),
             _ => IsEqual(key, criterion),
         };
     }

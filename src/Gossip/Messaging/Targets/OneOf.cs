@@ -12,16 +12,16 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
     private long _calls = -1;
 
     /// <summary>Chooses the recipients round-robin, in the order of their node ids.</summary>
-    public static OneOf InTurn(Target among) => new(among, static (call, count) => (int)(call % (ulong)count));
+    public static OneOf CreateRoundRobin(Target among) => new(among, static (call, count) => (int)(call % (ulong)count));
 
     /// <summary>Chooses a random recipient. It hashes the call counter, because a shared random number generator would need a lock.</summary>
-    public static OneOf AtRandom(Target among, ulong seed) => new(among, (call, count) => (int)(SeededRandom.Mix(seed + call) % (ulong)count));
+    public static OneOf CreateRandom(Target among, ulong seed) => new(among, (call, count) => (int)(SeededRandom.Mix(seed + call) % (ulong)count));
 
     internal override IEnumerable<Recipient> Select(ClusterView view)
     {
-        var able = among.Select(view).Where(static recipient => recipient.Member is { IsPresent: true }).ToImmutableArray();
-        var well = able.Where(static recipient => recipient.Member!.State == MemberState.Alive).ToImmutableArray();
-        var candidates = well.IsEmpty ? able : well;
+        var present = among.Select(view).Where(static recipient => recipient.Member is { IsPresent: true }).ToImmutableArray();
+        var alive = present.Where(static recipient => recipient.Member!.State == MemberState.Alive).ToImmutableArray();
+        var candidates = alive.IsEmpty ? present : alive;
         return candidates.IsEmpty ? [] : [candidates[choose((ulong)Interlocked.Increment(ref _calls), candidates.Length)]];
     }
 }

@@ -22,35 +22,35 @@ internal ref struct TagExpressionParser
         }
 
         var parser = new TagExpressionParser(text);
-        var condition = parser.Disjunction();
-        return parser.Next() is { } extra ? throw parser.Error($"'{extra}' where an operator or the end was expected") : condition;
+        var condition = parser.ParseOr();
+        return parser.Peek() is { } extra ? throw parser.Error($"'{extra}' where an operator or the end was expected") : condition;
     }
 
-    private Func<ClusterMember, bool> Disjunction()
+    private Func<ClusterMember, bool> ParseOr()
     {
-        List<Func<ClusterMember, bool>> terms = [Conjunction()];
-        while (TryTake('|'))
+        List<Func<ClusterMember, bool>> terms = [ParseAnd()];
+        while (TryConsume('|'))
         {
-            terms.Add(Conjunction());
+            terms.Add(ParseAnd());
         }
 
         return terms.Count == 1 ? terms[0] : member => terms.Exists(term => term(member));
     }
 
-    private Func<ClusterMember, bool> Conjunction()
+    private Func<ClusterMember, bool> ParseAnd()
     {
-        List<Func<ClusterMember, bool>> terms = [Negation()];
-        while (TryTake('&'))
+        List<Func<ClusterMember, bool>> terms = [ParseUnary()];
+        while (TryConsume('&'))
         {
-            terms.Add(Negation());
+            terms.Add(ParseUnary());
         }
 
         return terms.Count == 1 ? terms[0] : member => terms.TrueForAll(term => term(member));
     }
 
-    private Func<ClusterMember, bool> Negation()
+    private Func<ClusterMember, bool> ParseUnary()
     {
-        var start = Next();
+        var start = Peek();
         if (++_depth > TagExpression.MaxDepth)
         {
             throw Error($"more than {TagExpression.MaxDepth} levels of nesting");
@@ -61,22 +61,22 @@ internal ref struct TagExpressionParser
         {
             case '!':
                 _position++;
-                var negated = Negation();
+                var negated = ParseUnary();
                 condition = member => !negated(member);
                 break;
             case '(':
                 _position++;
-                condition = Disjunction();
-                if (!TryTake(')'))
+                condition = ParseOr();
+                if (!TryConsume(')'))
                 {
-                    throw Error(Next() is { } other ? $"'{other}' where ')' was expected" : "the end where ')' was expected");
+                    throw Error(Peek() is { } other ? $"'{other}' where ')' was expected" : "the end where ')' was expected");
                 }
 
                 break;
             case null or '&' or '|' or ')':
                 throw Error(start is null ? "the end where a tag was expected" : $"'{start}' where a tag was expected");
             default:
-                var tag = start == '"' ? Quoted() : Plain();
+                var tag = start == '"' ? ReadQuotedTag() : ReadUnquotedTag();
                 condition = member => member.HasTag(tag);
                 break;
         }
@@ -85,7 +85,7 @@ internal ref struct TagExpressionParser
         return condition;
     }
 
-    private string Plain()
+    private string ReadUnquotedTag()
     {
         var start = _position;
         while (_position < _text.Length && !char.IsWhiteSpace(_text[_position]) && !"!&|()\"".Contains(_text[_position], StringComparison.Ordinal))
@@ -96,7 +96,7 @@ internal ref struct TagExpressionParser
         return _text[start.._position];
     }
 
-    private string Quoted()
+    private string ReadQuotedTag()
     {
         var tag = new StringBuilder();
         var start = _position++;
@@ -112,9 +112,9 @@ internal ref struct TagExpressionParser
 
         if (_position == _text.Length || tag.Length == 0)
         {
-            var isOpen = _position == _text.Length;
+            var isUnterminated = _position == _text.Length;
             _position = start;
-            throw Error(isOpen ? "a quotation mark without a closing one" : "an empty tag");
+            throw Error(isUnterminated ? "a quotation mark without a closing one" : "an empty tag");
         }
 
         _position++;
@@ -122,7 +122,7 @@ internal ref struct TagExpressionParser
     }
 
     /// <summary>Gets the next character that is not white space, without consuming it. Null at the end.</summary>
-    private char? Next()
+    private char? Peek()
     {
         while (_position < _text.Length && char.IsWhiteSpace(_text[_position]))
         {
@@ -132,9 +132,9 @@ internal ref struct TagExpressionParser
         return _position < _text.Length ? _text[_position] : null;
     }
 
-    private bool TryTake(char expected)
+    private bool TryConsume(char expected)
     {
-        var found = Next() == expected;
+        var found = Peek() == expected;
         _position += found ? 1 : 0;
         return found;
     }

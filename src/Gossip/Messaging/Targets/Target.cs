@@ -25,7 +25,7 @@ public abstract class Target
     /// </summary>
     /// <param name="id">The identity of the node.</param>
     /// <returns>The target.</returns>
-    public static Target Node(NodeId id) => new One(id);
+    public static Target Node(NodeId id) => new SingleNode(id);
 
     /// <summary>
     /// Creates a target for several nodes. For a node that is unknown or not present, the outcome is <see cref="SendOutcome.Unreachable"/> or
@@ -36,7 +36,7 @@ public abstract class Target
     public static Target Nodes(params IEnumerable<NodeId> ids)
     {
         ArgumentNullException.ThrowIfNull(ids);
-        return new Listed([.. ids]);
+        return new NodeList([.. ids]);
     }
 
     /// <summary>Creates a target for all present members with a tag.</summary>
@@ -96,7 +96,7 @@ public abstract class Target
         ArgumentNullException.ThrowIfNull(among);
         Span<byte> seed = stackalloc byte[sizeof(ulong)];
         RandomNumberGenerator.Fill(seed);
-        return OneOf.AtRandom(among, BinaryPrimitives.ReadUInt64LittleEndian(seed));
+        return OneOf.CreateRandom(among, BinaryPrimitives.ReadUInt64LittleEndian(seed));
     }
 
     /// <summary>
@@ -108,7 +108,7 @@ public abstract class Target
     public static Target RoundRobin(Target among)
     {
         ArgumentNullException.ThrowIfNull(among);
-        return OneOf.InTurn(among);
+        return OneOf.CreateRoundRobin(among);
     }
 
     /// <summary>One member at random; see <see cref="Random"/>.</summary>
@@ -124,10 +124,10 @@ public abstract class Target
     public static Target NextOne(Target among) => RoundRobin(among);
 
     /// <summary>The node id if the target was created with <see cref="Node"/>, otherwise the default value.</summary>
-    internal virtual NodeId OnlyNode => default;
+    internal virtual NodeId SingleNodeId => default;
 
     /// <summary>Gets the recipients of a message: members, and any connected clients that the target lists by id.</summary>
-    internal IEnumerable<Recipient> Select(IMessagingHost host) => Select(host.View).Select(recipient => recipient.OrClient(host.Clients));
+    internal IEnumerable<Recipient> Select(IMessagingHost host) => Select(host.View).Select(recipient => recipient.ResolveClient(host.Clients));
 
     /// <summary>Gets the recipients ordered by node id, excluding this node.</summary>
     internal abstract IEnumerable<Recipient> Select(ClusterView view);
@@ -141,7 +141,7 @@ public abstract class Target
         }
 
         /// <summary>The endpoint of the recipient. Valid only if <see cref="Refusal"/> is null.</summary>
-        public NodeEndpoint Endpoint => IsClient ? NodeEndpoint.Nowhere : Member!.Endpoint;
+        public NodeEndpoint Endpoint => IsClient ? NodeEndpoint.NotListening : Member!.Endpoint;
 
         /// <summary>The reason why nothing can be sent to the recipient, or null.</summary>
         public Answer? Refusal => Member switch
@@ -161,13 +161,13 @@ public abstract class Target
             view.Find(id) is { } member ? new Recipient(member) : new Recipient(new NodeInstance(id, 0), null);
 
         /// <summary>Looks up an unknown recipient among the connected clients, because the cluster view does not contain clients.</summary>
-        public Recipient OrClient(IClientLinks clients) =>
+        public Recipient ResolveClient(IClientLinks clients) =>
             Member is null && clients.Find(Instance.Id) is { } client ? new Recipient(client, null, IsClient: true) : this;
     }
 
-    private sealed class One(NodeId id) : Target
+    private sealed class SingleNode(NodeId id) : Target
     {
-        internal override NodeId OnlyNode => id;
+        internal override NodeId SingleNodeId => id;
 
         internal override IEnumerable<Recipient> Select(ClusterView view) => id == view.Local.Id ? [] : [Recipient.Of(view, id)];
     }
@@ -186,7 +186,7 @@ public abstract class Target
         }
     }
 
-    private sealed class Listed(ImmutableSortedSet<NodeId> ids) : Target
+    private sealed class NodeList(ImmutableSortedSet<NodeId> ids) : Target
     {
         internal override IEnumerable<Recipient> Select(ClusterView view)
         {

@@ -12,29 +12,29 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
     /// <summary>The maximum number of clients for which this member subscribes.</summary>
     public const int MaxClients = 1024;
 
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExpiryCheckPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// The longest time that the reply to a client is delayed while the other members confirm its subscriptions. It is short, because a waiting
     /// request occupies a handler slot.
     /// </summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxReplyDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, Proxy> _proxies = [];
-    private bool _isChecking;
+    private bool _isExpiryCheckRunning;
 
     /// <summary>Handles a client's complete list of subscriptions. Replies with the latest version that all members have confirmed.</summary>
-    public ValueTask<MessagePayload> OnInterestsAsync(MessageContext context) => RenewAsync(context, isWhole: true);
+    public ValueTask<MessagePayload> OnInterestsAsync(MessageContext context) => RenewAsync(context, isFullList: true);
 
     /// <summary>
     /// Handles the latest changes to a client's subscriptions, or a renewal without changes. Refuses the request if this member has missed earlier
     /// changes. The client then sends all its subscriptions.
     /// </summary>
-    public ValueTask<MessagePayload> OnChangesAsync(MessageContext context) => RenewAsync(context, isWhole: false);
+    public ValueTask<MessagePayload> OnChangesAsync(MessageContext context) => RenewAsync(context, isFullList: false);
 
-    private async ValueTask<MessagePayload> RenewAsync(MessageContext context, bool isWhole)
+    private async ValueTask<MessagePayload> RenewAsync(MessageContext context, bool isFullList)
     {
         if (!InterestFormat.TryReadChanges(context.Payload.Encoded.Span, out var version, out var changes))
         {
@@ -45,31 +45,31 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
         Proxy proxy;
         lock (_gate)
         {
-            if (!_isChecking)
+            if (!_isExpiryCheckRunning)
             {
                 // Start the expiry check first. The code below may add the client and then refuse its request, and that client must still expire.
-                _isChecking = true;
-                _ = CheckAsync();
+                _isExpiryCheckRunning = true;
+                _ = RunExpiryChecksAsync();
             }
 
             proxy = FindOrAdd(context.Sender);
             proxy.RenewedAt = host.TimeProvider.GetTimestamp();
             if (version > proxy.Version)
             {
-                Change(proxy, isWhole ? Difference(proxy, changes) : Latest(proxy, version, changes));
+                ApplyChanges(proxy, isFullList ? ComputeChanges(proxy, changes) : SelectUnapplied(proxy, version, changes));
                 proxy.Version = version;
             }
 
-            if (proxy.Announced < proxy.Version && proxy.Announcing.IsCompleted)
+            if (proxy.ConfirmedVersion < proxy.Version && proxy.AnnounceTask.IsCompleted)
             {
-                proxy.Announcing = AnnounceAsync(proxy, proxy.Version, local.Version);
+                proxy.AnnounceTask = AnnounceAsync(proxy, proxy.Version, local.Version);
             }
         }
 
-        await proxy.Announcing.WaitAsync(LongestWait, host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await proxy.AnnounceTask.WaitAsync(MaxReplyDelay, host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
-            return MessagePayload.FromBytes(InterestFormat.EncodeVersion(proxy.Announced));
+            return MessagePayload.FromBytes(InterestFormat.EncodeVersion(proxy.ConfirmedVersion));
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
     private bool IsConnected(NodeInstance client) => host.Clients.Find(client.Id) == client;
 
     /// <summary>Computes the changes that replace the client's current subscriptions with the given ones.</summary>
-    private static List<InterestChange> Difference(Proxy proxy, InterestChange[] interests)
+    private static List<InterestChange> ComputeChanges(Proxy proxy, InterestChange[] interests)
     {
         var wanted = interests.Select(static change => change.Interest).ToHashSet();
         return
@@ -108,12 +108,12 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
     }
 
     /// <summary>Selects the changes that this member has not applied yet, keeping only the last change to each subscription.</summary>
-    private static List<InterestChange> Latest(Proxy proxy, ulong version, InterestChange[] changes) => version - proxy.Version <= (ulong)changes.Length
+    private static List<InterestChange> SelectUnapplied(Proxy proxy, ulong version, InterestChange[] changes) => version - proxy.Version <= (ulong)changes.Length
         ? [.. changes.TakeLast((int)(version - proxy.Version)).Reverse().DistinctBy(static change => change.Interest)]
         : throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
 
     /// <summary>Applies changes to a client's subscriptions, either all of them or none. Additions come first, because only they can fail.</summary>
-    private void Change(Proxy proxy, List<InterestChange> changes)
+    private void ApplyChanges(Proxy proxy, List<InterestChange> changes)
     {
         List<TopicSubscription> added = [];
         try
@@ -144,48 +144,48 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
 
     private async Task AnnounceAsync(Proxy proxy, ulong version, ulong localVersion)
     {
-        var isKnown = false;
+        var isConfirmed = false;
         try
         {
-            isKnown = (await announcer.AnnounceAsync(localVersion, AnnounceTimeout, stopped).ConfigureAwait(false)).IsEmpty;
-            await announcer.PublishAsync(stopped).ConfigureAwait(false);
+            isConfirmed = (await announcer.AnnounceAsync(localVersion, AnnounceTimeout, stopped).ConfigureAwait(false)).IsEmpty;
+            await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)
         {
-            isKnown = false; // the client will ask again
+            isConfirmed = false; // the client will ask again
         }
 
         lock (_gate)
         {
-            proxy.Announced = isKnown ? version : proxy.Announced;
+            proxy.ConfirmedVersion = isConfirmed ? version : proxy.ConfirmedVersion;
         }
     }
 
-    private async Task CheckAsync()
+    private async Task RunExpiryChecksAsync()
     {
         try
         {
             while (true)
             {
-                await Task.Delay(CheckPeriod, host.TimeProvider, stopped).ConfigureAwait(false);
+                await Task.Delay(ExpiryCheckPeriod, host.TimeProvider, stopped).ConfigureAwait(false);
                 lock (_gate)
                 {
                     foreach (var (client, proxy) in _proxies.Where(pair => !IsConnected(pair.Key) || host.TimeProvider.GetElapsedTime(pair.Value.RenewedAt) > Lease).ToArray())
                     {
-                        proxy.End(local);
+                        proxy.RemoveSubscriptions(local);
                         _proxies.Remove(client);
                     }
 
                     if (_proxies.Count == 0)
                     {
-                        _isChecking = false;
+                        _isExpiryCheckRunning = false;
                     }
                 }
 
-                await announcer.PublishAsync(stopped).ConfigureAwait(false);
+                await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
                 lock (_gate)
                 {
-                    if (!_isChecking)
+                    if (!_isExpiryCheckRunning)
                     {
                         return;
                     }
@@ -196,7 +196,7 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
         {
             lock (_gate)
             {
-                _isChecking = false; // unless the node is stopping, the next client request restarts the check
+                _isExpiryCheckRunning = false; // unless the node is stopping, the next client request restarts the check
             }
         }
     }
@@ -204,21 +204,21 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
     private sealed class Proxy(MessageSender sender, NodeInstance client)
     {
         /// <summary>All subscriptions without a queue group share one consumer, so the client gets each publication once.</summary>
-        private readonly ForwardingConsumer _own = new(sender, client, group: null);
+        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, client, group: null);
 
         public ulong Version { get; set; }
 
-        public ulong Announced { get; set; }
+        public ulong ConfirmedVersion { get; set; }
 
-        public Task Announcing { get; set; } = Task.CompletedTask;
+        public Task AnnounceTask { get; set; } = Task.CompletedTask;
 
         public long RenewedAt { get; set; }
 
         public Dictionary<Interest, TopicSubscription> Subscriptions { get; } = [];
 
-        public ForwardingConsumer ConsumerOf(in Interest interest) => interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _own;
+        public ForwardingConsumer ConsumerOf(in Interest interest) => interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
 
-        public void End(LocalSubscriptions local)
+        public void RemoveSubscriptions(LocalSubscriptions local)
         {
             foreach (var subscription in Subscriptions.Values)
             {
@@ -249,13 +249,13 @@ internal sealed class ForwardingConsumer(MessageSender sender, NodeInstance clie
         {
             Origin = context.Sender,
         };
-        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, EndsEarly = true };
+        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true };
         var result = await sender.SendAsync(Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
         return result.Targets[0] switch
         {
             { Succeeded: true } => default,
             { Outcome: SendOutcome.Unreachable } => throw new AnswerException(Answer.Refused($"client {client} cannot be reached")),
-            { Outcome: SendOutcome.TimedOut or SendOutcome.Left } lost => throw new AnswerException(new Answer(SendOutcome.Failed, $"client {client}: {lost.Error}")),
+            { Outcome: SendOutcome.TimedOut or SendOutcome.Left } uncertain => throw new AnswerException(new Answer(SendOutcome.Failed, $"client {client}: {uncertain.Error}")),
             var answered => throw new AnswerException(new Answer(answered.Outcome, answered.Error)),
         };
     }

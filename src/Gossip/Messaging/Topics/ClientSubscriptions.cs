@@ -12,18 +12,18 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
     private static readonly TimeSpan RenewPeriod = ClientProxies.Lease / 5;
 
     /// <summary>The longest time that the withdrawal of all subscriptions may delay a shutdown.</summary>
-    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WithdrawTimeout = TimeSpan.FromSeconds(1);
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2) };
 
     private readonly Lock _gate = new();
-    private readonly HashSet<NodeId> _failed = [];
-    private TaskCompletionSource _changed = NewChange();
+    private readonly HashSet<NodeId> _failedProxies = [];
+    private TaskCompletionSource _changed = CreateSignal();
     private NodeInstance _proxy;
-    private ulong _acknowledged;
-    private ulong? _sent; // the version that the proxy already has; only later changes need to be sent
+    private ulong _confirmedVersion;
+    private ulong? _sentVersion; // the version that the proxy already has; only later changes need to be sent
     private bool _isRunning;
-    private bool _isEnding;
-    private int _fruitlessRounds;
+    private bool _isWithdrawing;
+    private int _failedRounds;
 
     /// <summary>Waits until the proxy, and every member that the proxy considers alive, has the given version of the subscriptions.</summary>
     /// <returns>
@@ -33,20 +33,20 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     public async Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var timer = new CancellationTokenSource(timeout, host.TimeProvider);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken, stopped);
-        Begin();
+        using var timeoutCts = new CancellationTokenSource(timeout, host.TimeProvider);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token, cancellationToken, stopped);
+        EnsureRunning();
         while (true)
         {
             Task changed;
             lock (_gate)
             {
-                if (_acknowledged >= version)
+                if (_confirmedVersion >= version)
                 {
                     return [];
                 }
 
-                if (timer.IsCancellationRequested)
+                if (timeoutCts.IsCancellationRequested)
                 {
                     return [_proxy];
                 }
@@ -56,7 +56,7 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
 
             try
             {
-                await changed.WaitAsync(end.Token).ConfigureAwait(false);
+                await changed.WaitAsync(linkedCts.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -72,7 +72,7 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
     /// Withdraws all subscriptions before a shutdown, and waits briefly for all members to confirm the withdrawal. Publications can arrive until the task
     /// completes, so handlers must keep running until then. Never throws.
     /// </summary>
-    public async Task EndAsync(CancellationToken deadline)
+    public async Task WithdrawAllAsync(CancellationToken deadline)
     {
         lock (_gate)
         {
@@ -81,14 +81,14 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
                 return;
             }
 
-            _isEnding = true;
+            _isWithdrawing = true;
         }
 
-        await ((Task)AnnounceAsync(Version, EndTimeout, deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)AnnounceAsync(Version, WithdrawTimeout, deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>The last member that refused to be the proxy, and its reason, as text. Null if a member has accepted since then.</summary>
-    public string? Refusal { get; private set; }
+    public string? LastRefusal { get; private set; }
 
     /// <summary>
     /// Whether a member is the current proxy. The client accepts publications only from that member, because a previous proxy may still be forwarding them,
@@ -109,21 +109,21 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         {
             if (_isRunning && !IsPresent(_proxy))
             {
-                Change();
+                SignalChange();
             }
         }
     }
 
     /// <summary>The version to announce. At shutdown it is raised by one, so that the withdrawal replaces all earlier versions.</summary>
-    private ulong Version => local.Version + (_isEnding ? 1UL : 0UL);
+    private ulong Version => local.Version + (_isWithdrawing ? 1UL : 0UL);
 
-    private static TaskCompletionSource NewChange() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void Begin()
+    private void EnsureRunning()
     {
         lock (_gate)
         {
-            Change();
+            SignalChange();
             if (_isRunning)
             {
                 return;
@@ -135,19 +135,19 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         _ = RunAsync();
     }
 
-    private void Change()
+    private void SignalChange()
     {
         _changed.TrySetResult();
-        _changed = NewChange();
+        _changed = CreateSignal();
     }
 
     private async Task RunAsync()
     {
         try
         {
-            while (TryTurn(out var proxy, out var changed))
+            while (TryBeginIteration(out var proxy, out var changed))
             {
-                var pause = proxy is { } member && await SendAsync(member).ConfigureAwait(false) ? RenewPeriod : RetrySchedule.AfterFailure(1 + Volatile.Read(ref _fruitlessRounds));
+                var pause = proxy is { } member && await SendAsync(member).ConfigureAwait(false) ? RenewPeriod : RetrySchedule.AfterFailure(1 + Volatile.Read(ref _failedRounds));
                 var delay = Task.Delay(pause, host.TimeProvider, stopped);
                 await (await Task.WhenAny(changed, delay).ConfigureAwait(false)).ConfigureAwait(false);
             }
@@ -167,22 +167,22 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
     }
 
     /// <summary>Chooses a new proxy if the current one has failed, left or died. Returns false when there is nothing to renew or withdraw.</summary>
-    private bool TryTurn(out NodeInstance? proxy, out Task changed)
+    private bool TryBeginIteration(out NodeInstance? proxy, out Task changed)
     {
         lock (_gate)
         {
             changed = _changed.Task;
             proxy = null;
-            if ((_isEnding || local.Count == 0) && _acknowledged >= Version)
+            if ((_isWithdrawing || local.Count == 0) && _confirmedVersion >= Version)
             {
                 _isRunning = false;
                 return false;
             }
 
-            if (_failed.Contains(_proxy.Id) || !IsPresent(_proxy))
+            if (_failedProxies.Contains(_proxy.Id) || !IsPresent(_proxy))
             {
-                (_acknowledged, _sent) = (0, null);
-                _proxy = Choose();
+                (_confirmedVersion, _sentVersion) = (0, null);
+                _proxy = ChooseProxy();
             }
 
             proxy = _proxy == default ? null : _proxy;
@@ -190,54 +190,54 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         }
     }
 
-    private NodeInstance Choose()
+    private NodeInstance ChooseProxy()
     {
-        var able = host.View.Members.Where(member => member is { IsLocal: false, State: MemberState.Alive } && !_failed.Contains(member.Id)).ToArray();
-        if (able.Length == 0)
+        var candidates = host.View.Members.Where(member => member is { IsLocal: false, State: MemberState.Alive } && !_failedProxies.Contains(member.Id)).ToArray();
+        if (candidates.Length == 0)
         {
-            _fruitlessRounds += _failed.Count > 0 ? 1 : 0;
-            _failed.Clear(); // every member has failed, so the next round tries all of them again
+            _failedRounds += _failedProxies.Count > 0 ? 1 : 0;
+            _failedProxies.Clear(); // every member has failed, so the next round tries all of them again
             return default;
         }
 
-        return able[(uint)host.Self.Id.GetHashCode() % (uint)able.Length].Instance; // spreads clients over the members
+        return candidates[(uint)host.Self.Id.GetHashCode() % (uint)candidates.Length].Instance; // spreads clients over the members
     }
 
     /// <summary>Sends the subscriptions to the proxy. Returns true if the proxy reports that all members have confirmed them.</summary>
     private async Task<bool> SendAsync(NodeInstance proxy)
     {
         var version = Version;
-        var changes = _sent is { } sent && !_isEnding && InterestAnnouncer.TakesChanges(host.View, proxy) ? local.EncodeAfter(sent) : null;
-        var payload = MessagePayload.FromBytes(changes ?? (_isEnding ? InterestFormat.EncodeVersion(version) : local.Encoded));
+        var changes = _sentVersion is { } sent && !_isWithdrawing && InterestAnnouncer.SupportsIncrementalChanges(host.View, proxy) ? local.EncodeChangesSince(sent) : null;
+        var payload = MessagePayload.FromBytes(changes ?? (_isWithdrawing ? InterestFormat.EncodeVersion(version) : local.Encoded));
         var type = changes is null ? TopicMessage.ClientInterests : TopicMessage.ClientInterestChanges;
         var (target, answer) = await sender.RequestAsync(proxy.Id, type, payload, Options, stopped).ConfigureAwait(false);
         lock (_gate)
         {
             if (changes is not null && answer.Outcome == SendOutcome.Refused)
             {
-                _sent = null; // the proxy lacks earlier changes, so the next request carries all subscriptions
+                _sentVersion = null; // the proxy lacks earlier changes, so the next request carries all subscriptions
                 return false;
             }
 
-            if (target != proxy || answer.Outcome != SendOutcome.Handled || !InterestFormat.TryRead(answer.Reply.Encoded.Span, out var announced, out _))
+            if (target != proxy || answer.Outcome != SendOutcome.Handled || !InterestFormat.TryRead(answer.Reply.Encoded.Span, out var confirmed, out _))
             {
-                _failed.Add(proxy.Id);
-                Refusal = answer is { Outcome: SendOutcome.Refused, Error: { } reason } ? $"{proxy} refused: {reason}" : Refusal;
+                _failedProxies.Add(proxy.Id);
+                LastRefusal = answer is { Outcome: SendOutcome.Refused, Error: { } reason } ? $"{proxy} refused: {reason}" : LastRefusal;
                 host.Logger.ProxyLost(proxy, answer.Outcome, answer.Error);
                 return false;
             }
 
-            _sent = version;
-            Refusal = null;
-            _failed.Clear();
-            _fruitlessRounds = 0;
-            if (announced > _acknowledged)
+            _sentVersion = version;
+            LastRefusal = null;
+            _failedProxies.Clear();
+            _failedRounds = 0;
+            if (confirmed > _confirmedVersion)
             {
-                _acknowledged = announced;
-                Change();
+                _confirmedVersion = confirmed;
+                SignalChange();
             }
 
-            return announced >= version;
+            return confirmed >= version;
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class GossipTopics
     private readonly MessagingOptions _options;
     private readonly Action _throwIfStopping;
     private readonly LocalSubscriptions _local = new();
-    private readonly InterestTracker _follower;
+    private readonly InterestTracker _tracker;
     private readonly InterestAnnouncer _announcer;
     private readonly ClientSubscriptions _clientSubscriptions;
     private readonly LocalPublications _localPublications;
@@ -43,31 +43,31 @@ public sealed class GossipTopics
     {
         (_host, _types, _options, _throwIfStopping, _stopped) = (parts.Host, parts.Types, parts.Options, parts.ThrowIfStopping, parts.Stopped);
         _outbound = parts.Outbound;
-        _follower = new InterestTracker(_host, parts.Sender, _stopped);
+        _tracker = new InterestTracker(_host, parts.Sender, _stopped);
         _announcer = new InterestAnnouncer(_host, parts.Sender, _local, _stopped);
         _clientSubscriptions = new ClientSubscriptions(_host, parts.Sender, _local, _stopped);
         var proxies = new ClientProxies(_host, parts.Sender, _local, _announcer, _stopped);
         var delivery = new TopicDelivery(_host, _local, _types, parts.Pipeline, messages.Counters, Counters, sender => _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
         _localPublications = new LocalPublications(_host, delivery, _options, _stopped);
-        _publisher = new TopicPublisher(_host, parts.Sender, _local, _localPublications, _follower, _types, Counters);
-        messages.Add(TopicMessage.Interests, MessageVerb.Request, (context, _) => ValueTask.FromResult(_follower.OnInterests(context)));
-        messages.Add(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => ValueTask.FromResult(_follower.OnChanges(context)));
-        messages.Add(TopicMessage.InterestsWanted, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(_local.Encoded)));
-        messages.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnInterestsAsync(context));
-        messages.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnChangesAsync(context));
-        messages.Add(TopicMessage.Publication, MessageVerb.Message, delivery.OnMessageAsync);
+        _publisher = new TopicPublisher(_host, parts.Sender, _local, _localPublications, _tracker, _types, Counters);
+        messages.AddHandler(TopicMessage.Interests, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnInterests(context)));
+        messages.AddHandler(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnChanges(context)));
+        messages.AddHandler(TopicMessage.GetInterests, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(_local.Encoded)));
+        messages.AddHandler(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnInterestsAsync(context));
+        messages.AddHandler(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnChangesAsync(context));
+        messages.AddHandler(TopicMessage.Publication, MessageVerb.Message, delivery.OnMessageAsync);
     }
 
     internal TopicCounters Counters { get; } = new();
 
     /// <summary>The number of distinct subscriptions on this node.</summary>
-    internal int Subscriptions => _local.Count;
+    internal int SubscriptionCount => _local.Count;
 
     /// <summary>The pattern of each subscription that has an inbox, and the number of publications waiting in that inbox.</summary>
     internal IReadOnlyList<(string Pattern, int Waiting)> Inboxes => _local.Inboxes;
 
     /// <summary>The number of members whose subscriptions this node knows.</summary>
-    internal int KnownMembers => _follower.Count;
+    internal int KnownMemberCount => _tracker.Count;
 
     /// <summary>
     /// Subscribes to all topics that match a pattern. The task completes when every other alive member has confirmed the subscription. From then on, those
@@ -199,14 +199,14 @@ public sealed class GossipTopics
         MessageTypeNumber.Checked(type);
         _throwIfStopping();
         options ??= SendOptions.Default;
-        return _host.Instruments is { IsWatched: true } instruments
+        return _host.Instruments is { IsEnabled: true } instruments
             ? PublishMeasuredAsync(instruments, topic, type, payload, options, cancellationToken)
             : PublishUnmeasuredAsync(topic, type, payload, options, cancellationToken);
     }
 
     internal void OnViewChanged()
     {
-        _follower.OnViewChanged();
+        _tracker.OnViewChanged();
         _announcer.OnViewChanged();
         _clientSubscriptions.OnViewChanged();
     }
@@ -215,7 +215,7 @@ public sealed class GossipTopics
     internal void Exclude(HandlerSlot slot) => _localPublications.Exclude(slot);
 
     /// <summary>Withdraws the subscriptions of a client before it stops. A member needs no withdrawal, because gossip announces that it leaves.</summary>
-    internal Task EndAsync(CancellationToken deadline) => _clientSubscriptions.EndAsync(deadline);
+    internal Task WithdrawClientSubscriptionsAsync(CancellationToken deadline) => _clientSubscriptions.WithdrawAllAsync(deadline);
 
     /// <summary>Completes when no local handler is running or queued for a publication that this node sent.</summary>
     internal Task WhenIdle() => _localPublications.WhenIdle();
@@ -225,7 +225,7 @@ public sealed class GossipTopics
 
     private ValueTask<PublishResult> PublishUnmeasuredAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) => _outbound.IsEmpty
         ? PublishCoreAsync(topic, type, payload, options, cancellationToken)
-        : PublishThroughAsync(topic, type, payload, options, cancellationToken);
+        : PublishWithMiddlewareAsync(topic, type, payload, options, cancellationToken);
 
     private ValueTask<PublishResult> PublishMeasuredAsync(
         MessagingInstruments instruments, string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
@@ -235,7 +235,7 @@ public sealed class GossipTopics
         static string? ErrorOf(PublishResult result) => result.Succeeded ? null : result.Targets.First(static target => !target.Succeeded).Outcome.ToString();
     }
 
-    private async ValueTask<PublishResult> PublishThroughAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private async ValueTask<PublishResult> PublishWithMiddlewareAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var message = new OutboundMessage
         {
@@ -253,10 +253,10 @@ public sealed class GossipTopics
 
         async ValueTask<OutboundResult> SendAsync(OutboundMessage message, CancellationToken token)
         {
-            var target = message.Topic ?? topic;
-            TopicSyntax.ThrowIfInvalidTopic(target);
+            var finalTopic = message.Topic ?? topic;
+            TopicSyntax.ThrowIfInvalidTopic(finalTopic);
             return new(await PublishCoreAsync(
-                target,
+                finalTopic,
                 MessageTypeNumber.Checked(message.Type),
                 message.Payload,
                 options with { Headers = message.Headers, Delivery = message.Delivery, Timeout = message.Timeout },
@@ -287,7 +287,7 @@ public sealed class GossipTopics
         {
             if (await AnnounceAsync(version, options.Timeout, cancellationToken).ConfigureAwait(false) is { IsEmpty: false } unanswered)
             {
-                if (_clientSubscriptions.Refusal is { } refusal)
+                if (_clientSubscriptions.LastRefusal is { } refusal)
                 {
                     throw new SubscribeException(pattern, unanswered, refusal);
                 }
@@ -296,14 +296,14 @@ public sealed class GossipTopics
                 throw new SubscribeException(pattern, options.Timeout, unanswered);
             }
 
-            await PublishAsync(cancellationToken).ConfigureAwait(false);
+            await GossipVersionAsync(cancellationToken).ConfigureAwait(false);
             _host.Hooks.Publish(new TopicSubscribed(pattern, options.QueueGroup));
             return subscription;
         }
         catch
         {
             _local.Remove(subscription);
-            _ = PublishQuietlyAsync();
+            _ = GossipVersionBestEffortAsync();
             throw;
         }
     }
@@ -315,7 +315,7 @@ public sealed class GossipTopics
     /// Announces the version of the subscriptions by gossip. Does nothing on a client: members do not receive a client's gossip, so the member that
     /// subscribes on its behalf makes the announcement.
     /// </summary>
-    private Task PublishAsync(CancellationToken cancellationToken) => _host.SpreadsFacts ? _announcer.PublishAsync(cancellationToken) : Task.CompletedTask;
+    private Task GossipVersionAsync(CancellationToken cancellationToken) => _host.SpreadsFacts ? _announcer.GossipVersionAsync(cancellationToken) : Task.CompletedTask;
 
     private async ValueTask WithdrawAsync(TopicSubscription subscription, TimeSpan timeout)
     {
@@ -331,18 +331,18 @@ public sealed class GossipTopics
             return; // the node is stopping, which ends all its subscriptions
         }
 
-        await PublishQuietlyAsync().ConfigureAwait(false);
+        await GossipVersionBestEffortAsync().ConfigureAwait(false);
     }
 
     /// <summary>
     /// Announces the removal of a subscription by gossip, and ignores failures (the node is stopping, or its metadata is full). A failure is
     /// harmless: if a member still publishes to this node, this node answers that it has no matching subscription.
     /// </summary>
-    private async Task PublishQuietlyAsync()
+    private async Task GossipVersionBestEffortAsync()
     {
         try
         {
-            await PublishAsync(_stopped).ConfigureAwait(false);
+            await GossipVersionAsync(_stopped).ConfigureAwait(false);
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)
         {

@@ -13,7 +13,7 @@ internal sealed class LocalPublications
     private readonly HandlerDispatcher _dispatcher;
 
     // The dispatcher requires a handler entry for each message. This entry is a placeholder, because RunAsync finds the real handlers.
-    private readonly HandlerEntry _place = new(static (_, _) => default, HandlerOptions.Checked(null));
+    private readonly HandlerEntry _placeholderEntry = new(static (_, _) => default, HandlerOptions.Validate(null));
 
     private readonly CancellationToken _stopped;
     private readonly ConcurrentDictionary<MessageContext, (Publication Publication, TaskCompletionSource<Answer> Done)> _waiting = new(ReferenceEqualityComparer.Instance);
@@ -36,10 +36,10 @@ internal sealed class LocalPublications
         var done = new TaskCompletionSource<Answer>(TaskCreationOptions.RunContinuationsAsynchronously);
         _waiting[message] = (publication, done);
         var mode = message.Delivery == Delivery.Reliable ? MessageMode.Reliable : MessageMode.BestEffort;
-        if (!_dispatcher.TryEnqueue(new InboundMessage(_place, message, mode, timeout, _host.TimeProvider.GetTimestamp(), answers: null, cancellation: null)))
+        if (!_dispatcher.TryEnqueue(new InboundMessage(_placeholderEntry, message, mode, timeout, _host.TimeProvider.GetTimestamp(), answers: null, cancellation: null)))
         {
             _waiting.TryRemove(message, out _);
-            return Answer.Refused(_dispatcher.Obstacle(_place, message.Size) ?? Refusal.Overloaded);
+            return Answer.Refused(_dispatcher.GetRefusalReason(_placeholderEntry, message.Size) ?? Refusal.Overloaded);
         }
 
         if (message.Delivery == Delivery.BestEffort)
@@ -84,7 +84,7 @@ internal sealed class LocalPublications
 
         using var activity = GossipTracing.StartHandle(message.Context, _host.Logger);
         var answer = await _delivery.DeliverAsync(work.Publication, message.Context, _stopped).ConfigureAwait(false);
-        GossipTracing.End(activity, answer.Outcome, answer.Error);
+        GossipTracing.SetOutcome(activity, answer.Outcome, answer.Error);
         work.Done.TrySetResult(answer);
     }
 }

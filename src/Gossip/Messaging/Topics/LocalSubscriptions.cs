@@ -9,7 +9,7 @@ internal sealed class LocalSubscriptions
     private readonly TopicTrie<TopicSubscription> _trie = new();
     private readonly InterestSet _interests = new();
     private readonly HashSet<TopicSubscription> _all = [];
-    private uint _turn;
+    private uint _roundRobinIndex;
 
     public int Count
     {
@@ -52,17 +52,17 @@ internal sealed class LocalSubscriptions
         {
             lock (_gate)
             {
-                return [.. _all.Where(static subscription => subscription.Consumer.Waiting is not null).Select(static subscription => (subscription.Interest.Pattern, subscription.Consumer.Waiting.GetValueOrDefault()))];
+                return [.. _all.Where(static subscription => subscription.Consumer.QueuedCount is not null).Select(static subscription => (subscription.Interest.Pattern, subscription.Consumer.QueuedCount.GetValueOrDefault()))];
             }
         }
     }
 
-    /// <inheritdoc cref="InterestSet.EncodeAfter"/>
-    public ReadOnlyMemory<byte>? EncodeAfter(ulong version)
+    /// <inheritdoc cref="InterestSet.EncodeChangesSince"/>
+    public ReadOnlyMemory<byte>? EncodeChangesSince(ulong version)
     {
         lock (_gate)
         {
-            return _interests.EncodeAfter(version);
+            return _interests.EncodeChangesSince(version);
         }
     }
 
@@ -112,28 +112,28 @@ internal sealed class LocalSubscriptions
     /// </summary>
     /// <param name="publication">The publication, with the queue groups that the publisher assigned to this node.</param>
     /// <param name="chosen">The chosen subscriptions. Each has reserved a slot for the publication.</param>
-    /// <param name="full">The number of subscriptions without a queue group that were skipped because their inbox is full.</param>
+    /// <param name="fullCount">The number of subscriptions without a queue group that were skipped because their inbox is full.</param>
     /// <returns>Null on success. Otherwise the reason why an assigned group cannot take the publication; no slot stays reserved in that case.</returns>
-    public Answer? Choose(in Publication publication, out List<TopicSubscription> chosen, out int full)
+    public Answer? Choose(in Publication publication, out List<TopicSubscription> chosen, out int fullCount)
     {
         chosen = [];
-        full = 0;
+        fullCount = 0;
         var found = Match(publication.Topic);
         var size = publication.Payload.Size;
-        foreach (var duty in publication.Duties)
+        foreach (var assignment in publication.GroupRecipients)
         {
-            var members = found.FindAll(subscription => subscription.Interest.Group == duty.Group);
-            if (TryReserveOne(members, size) is { } taker)
+            var candidates = found.FindAll(subscription => subscription.Interest.Group == assignment.Group);
+            if (TryReserveOne(candidates, size) is { } reserved)
             {
-                chosen.Add(taker);
+                chosen.Add(reserved);
                 continue;
             }
 
-            chosen.ForEach(taker => taker.Consumer.Release(size));
+            chosen.ForEach(reserved => reserved.Consumer.Release(size));
             chosen.Clear();
-            return members.Count == 0
-                ? new Answer(SendOutcome.NoHandler, $"this node has no subscription in queue group '{duty.Group}' for '{publication.Topic}'")
-                : Answer.Refused(TopicInbox.Full);
+            return candidates.Count == 0
+                ? new Answer(SendOutcome.NoHandler, $"this node has no subscription in queue group '{assignment.Group}' for '{publication.Topic}'")
+                : Answer.Refused(TopicInbox.FullReason);
         }
 
         if (!publication.GroupsOnly)
@@ -146,7 +146,7 @@ internal sealed class LocalSubscriptions
                 }
                 else
                 {
-                    full++;
+                    fullCount++;
                 }
             }
         }
@@ -154,15 +154,15 @@ internal sealed class LocalSubscriptions
         return null;
     }
 
-    private TopicSubscription? TryReserveOne(List<TopicSubscription> members, int size)
+    private TopicSubscription? TryReserveOne(List<TopicSubscription> candidates, int size)
     {
-        var turn = Interlocked.Increment(ref _turn);
-        for (var i = 0; i < members.Count; i++)
+        var start = Interlocked.Increment(ref _roundRobinIndex);
+        for (var i = 0; i < candidates.Count; i++)
         {
-            var member = members[(int)((turn + (uint)i) % (uint)members.Count)];
-            if (member.Consumer.TryReserve(size))
+            var candidate = candidates[(int)((start + (uint)i) % (uint)candidates.Count)];
+            if (candidate.Consumer.TryReserve(size))
             {
-                return member;
+                return candidate;
             }
         }
 

@@ -7,17 +7,17 @@ namespace Gossip.Messaging;
 internal readonly record struct GroupRecipient(string Group, NodeId Node);
 
 /// <summary>
-/// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="Duties"/>). Each recipient picks its
+/// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="GroupRecipients"/>). Each recipient picks its
 /// own groups from that list, so the same bytes can be sent to all recipients.
 /// </summary>
-internal readonly record struct Publication(string Topic, int Type, MessagePayload Payload, bool GroupsOnly, IReadOnlyList<GroupRecipient> Duties)
+internal readonly record struct Publication(string Topic, int Type, MessagePayload Payload, bool GroupsOnly, IReadOnlyList<GroupRecipient> GroupRecipients)
 {
     private const int TopicField = 1;
     private const int TypeField = 2;
     private const int CodecField = 3;
     private const int PayloadField = 4;
     private const int GroupsOnlyField = 5;
-    private const int DutyField = 6;
+    private const int GroupRecipientField = 6;
     private const int OriginField = 7;
     private const int OriginGenerationField = 8;
     private const int GroupField = 1;
@@ -27,14 +27,14 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     private const int MaxFraming = 96;
 
     /// <summary>An upper bound for the size of one <see cref="GroupRecipient"/> entry, in bytes.</summary>
-    private const int MaxDutySize = TopicLimits.MaxGroupBytes + NodeId.Size + 16;
+    private const int MaxGroupRecipientSize = TopicLimits.MaxGroupBytes + NodeId.Size + 16;
 
     /// <summary>The original publisher, if a member forwards the publication to a client. The default value if the sender is the publisher.</summary>
     public NodeInstance Origin { get; init; }
 
     public ReadOnlyMemory<byte> Encode()
     {
-        var size = MaxFraming + TopicLimits.MaxTopicBytes + Payload.Size + (Duties.Count * MaxDutySize);
+        var size = MaxFraming + TopicLimits.MaxTopicBytes + Payload.Size + (GroupRecipients.Count * MaxGroupRecipientSize);
         return WireEncoding.Encode(
             this,
             static (ref WireWriter writer, Publication publication) =>
@@ -50,11 +50,11 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
                     writer.Number(OriginGenerationField, publication.Origin.Generation);
                 }
 
-                foreach (var duty in publication.Duties)
+                foreach (var recipient in publication.GroupRecipients)
                 {
-                    var mark = writer.Begin(DutyField);
-                    writer.Text(GroupField, duty.Group);
-                    writer.Id(NodeField, duty.Node);
+                    var mark = writer.Begin(GroupRecipientField);
+                    writer.Text(GroupField, recipient.Group);
+                    writer.Id(NodeField, recipient.Node);
                     writer.End(mark);
                 }
             },
@@ -74,7 +74,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         NodeId origin = default;
         var originGeneration = 0UL;
         ReadOnlyMemory<byte> payload = default;
-        List<GroupRecipient> duties = [];
+        List<GroupRecipient> recipients = [];
         var reader = new WireReader(source.Span);
         while (reader.Next())
         {
@@ -101,8 +101,8 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
                 case OriginGenerationField:
                     reader.Read(ref originGeneration);
                     break;
-                case DutyField:
-                    if (!TryTakeDuty(reader.Bytes, self, duties))
+                case GroupRecipientField:
+                    if (!TryReadGroupRecipient(reader.Bytes, self, recipients))
                     {
                         return false;
                     }
@@ -113,14 +113,14 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
             }
         }
 
-        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, duties) { Origin = new NodeInstance(origin, originGeneration) };
+        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients) { Origin = new NodeInstance(origin, originGeneration) };
         return !reader.Malformed
             && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
             && codec is > 0 and <= MessageTypeRegistry.MaxCodec
-            && TopicSyntax.Flaw(topic, isPattern: false, out _) is null;
+            && TopicSyntax.FindError(topic, isPattern: false, out _) is null;
     }
 
-    private static bool TryTakeDuty(ReadOnlySpan<byte> source, NodeId self, List<GroupRecipient> duties)
+    private static bool TryReadGroupRecipient(ReadOnlySpan<byte> source, NodeId self, List<GroupRecipient> recipients)
     {
         ReadOnlySpan<byte> group = default;
         NodeId node = default;
@@ -140,14 +140,14 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
             }
         }
 
-        if (reader.Malformed || group.Length is 0 or > TopicLimits.MaxGroupBytes || duties.Count == TopicLimits.MaxSubscriptions)
+        if (reader.Malformed || group.Length is 0 or > TopicLimits.MaxGroupBytes || recipients.Count == TopicLimits.MaxSubscriptions)
         {
             return false; // malformed, or more groups than a node can subscribe to
         }
 
         if (node == self)
         {
-            duties.Add(new GroupRecipient(Encoding.UTF8.GetString(group), node));
+            recipients.Add(new GroupRecipient(Encoding.UTF8.GetString(group), node));
         }
 
         return true;

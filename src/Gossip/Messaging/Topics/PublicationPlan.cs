@@ -6,22 +6,22 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class PublicationPlan
 {
-    private PublicationPlan(SortedSet<NodeInstance> own, List<(string, Queue<NodeInstance>)> groups) => (Own, Groups) = (own, groups);
+    private PublicationPlan(SortedSet<NodeInstance> ungroupedNodes, List<(string, Queue<NodeInstance>)> groups) => (UngroupedNodes, Groups) = (ungroupedNodes, groups);
 
     /// <summary>The nodes with a matching subscription that has no queue group.</summary>
-    public IReadOnlyCollection<NodeInstance> Own { get; }
+    public IReadOnlyCollection<NodeInstance> UngroupedNodes { get; }
 
     /// <summary>The queue groups, each with its nodes in the order in which they are tried.</summary>
     public IReadOnlyList<(string Group, Queue<NodeInstance> Candidates)> Groups { get; }
 
-    public bool IsEmpty => Own.Count == 0 && Groups.Count == 0;
+    public bool IsEmpty => UngroupedNodes.Count == 0 && Groups.Count == 0;
 
     /// <param name="found">The subscribers of the topic, in any order and with duplicates.</param>
     /// <param name="stateOf">Gets the member state of a node instance.</param>
-    /// <param name="turnOf">Gets and advances the round-robin counter of a queue group.</param>
-    public static PublicationPlan For(IEnumerable<Subscriber> found, Func<NodeInstance, MemberState> stateOf, Func<string, int> turnOf)
+    /// <param name="nextRoundRobinIndex">Gets and advances the round-robin counter of a queue group.</param>
+    public static PublicationPlan Create(IEnumerable<Subscriber> found, Func<NodeInstance, MemberState> stateOf, Func<string, int> nextRoundRobinIndex)
     {
-        SortedSet<NodeInstance> own = new(ById);
+        SortedSet<NodeInstance> ungroupedNodes = new(ById);
         SortedDictionary<string, SortedSet<NodeInstance>> groups = new(StringComparer.Ordinal);
         foreach (var (node, group) in found)
         {
@@ -32,7 +32,7 @@ internal sealed class PublicationPlan
 
             if (group is null)
             {
-                own.Add(node);
+                ungroupedNodes.Add(node);
             }
             else if (groups.TryGetValue(group, out var nodes))
             {
@@ -44,27 +44,27 @@ internal sealed class PublicationPlan
             }
         }
 
-        return new PublicationPlan(own, [.. groups.Select(group => (group.Key, InOrder(group.Value, stateOf, turnOf(group.Key))))]);
+        return new PublicationPlan(ungroupedNodes, [.. groups.Select(group => (group.Key, OrderCandidates(group.Value, stateOf, nextRoundRobinIndex(group.Key))))]);
     }
 
     private static Comparer<NodeInstance> ById { get; } = Comparer<NodeInstance>.Create(static (a, b) =>
         a.Id.CompareTo(b.Id) is var order and not 0 ? order : a.Generation.CompareTo(b.Generation));
 
-    private static Queue<NodeInstance> InOrder(SortedSet<NodeInstance> nodes, Func<NodeInstance, MemberState> stateOf, int turn)
+    private static Queue<NodeInstance> OrderCandidates(SortedSet<NodeInstance> nodes, Func<NodeInstance, MemberState> stateOf, int offset)
     {
-        var well = nodes.Where(node => stateOf(node) == MemberState.Alive).ToArray();
-        var suspected = nodes.Except(well).ToArray();
-        return new Queue<NodeInstance>([.. Rotated(well, turn), .. Rotated(suspected, turn)]);
+        var alive = nodes.Where(node => stateOf(node) == MemberState.Alive).ToArray();
+        var suspected = nodes.Except(alive).ToArray();
+        return new Queue<NodeInstance>([.. Rotated(alive, offset), .. Rotated(suspected, offset)]);
     }
 
-    private static IEnumerable<NodeInstance> Rotated(NodeInstance[] nodes, int turn)
+    private static IEnumerable<NodeInstance> Rotated(NodeInstance[] nodes, int offset)
     {
         if (nodes.Length == 0)
         {
             return nodes;
         }
 
-        var first = (int)((uint)turn % (uint)nodes.Length);
+        var first = (int)((uint)offset % (uint)nodes.Length);
         return nodes[first..].Concat(nodes[..first]);
     }
 }

@@ -5,11 +5,11 @@ namespace Gossip.Messaging;
 /// <summary>One of the messages that carry a publication to its subscribers.</summary>
 /// <param name="Nodes">The nodes that get the message.</param>
 /// <param name="GroupsOnly">Whether the message is only for queue groups, so that subscriptions without a group do not receive it.</param>
-/// <param name="Duties">The node that was chosen for each queue group.</param>
-/// <param name="HasAlternatives">
+/// <param name="GroupRecipients">The node that was chosen for each queue group.</param>
+/// <param name="CanFailOver">
 /// Whether the message goes to nodes chosen for queue groups. A send to an unreachable node then fails early, which leaves time for a failover.
 /// </param>
-internal sealed record PublicationMessage(ImmutableArray<NodeInstance> Nodes, bool GroupsOnly, IReadOnlyList<GroupRecipient> Duties, bool HasAlternatives);
+internal sealed record PublicationMessage(ImmutableArray<NodeInstance> Nodes, bool GroupsOnly, IReadOnlyList<GroupRecipient> GroupRecipients, bool CanFailOver);
 
 /// <summary>
 /// Tracks the delivery of a publication. If the node chosen for a queue group definitely did not handle the publication, the group's next node is
@@ -17,13 +17,13 @@ internal sealed record PublicationMessage(ImmutableArray<NodeInstance> Nodes, bo
 /// </summary>
 internal sealed class PublicationProgress(PublicationPlan plan)
 {
-    private readonly SortedDictionary<NodeId, PublishedTarget> _own = [];
+    private readonly SortedDictionary<NodeId, PublishedTarget> _ungroupedResults = [];
     private readonly List<Group> _groups = [.. plan.Groups.Select(static group => new Group(group.Group, group.Candidates))];
-    private readonly List<NodeInstance> _again = [];
-    private bool _hasBegun;
+    private readonly List<NodeInstance> _resendUngrouped = [];
+    private bool _isFirstRoundDone;
 
     /// <summary>The outcomes so far.</summary>
-    public PublishResult Result => new([.. _own.Values, .. _groups.Where(static group => group.Result is not null).Select(static group => group.Result!.Value)]);
+    public PublishResult Result => new([.. _ungroupedResults.Values, .. _groups.Where(static group => group.Result is not null).Select(static group => group.Result!.Value)]);
 
     /// <summary>The number of times that a queue group failed over to its next node.</summary>
     public int Failovers { get; private set; }
@@ -34,40 +34,40 @@ internal sealed class PublicationProgress(PublicationPlan plan)
     /// </summary>
     public IReadOnlyList<PublicationMessage> Next()
     {
-        List<GroupRecipient> duties = [];
-        SortedDictionary<NodeId, NodeInstance> takers = [];
+        List<GroupRecipient> groupRecipients = [];
+        SortedDictionary<NodeId, NodeInstance> chosenNodes = [];
         foreach (var group in _groups)
         {
-            if (!group.IsOver && group.Candidates.TryDequeue(out var taker))
+            if (!group.IsFinished && group.Candidates.TryDequeue(out var chosen))
             {
                 Failovers += group.Result is null ? 0 : 1;
-                group.Recipient = taker;
-                takers[taker.Id] = taker;
-                duties.Add(new GroupRecipient(group.Name, taker.Id));
+                group.Recipient = chosen;
+                chosenNodes[chosen.Id] = chosen;
+                groupRecipients.Add(new GroupRecipient(group.Name, chosen.Id));
             }
             else
             {
-                group.IsOver = true;
+                group.IsFinished = true;
                 group.Recipient = null;
             }
         }
 
-        if (_hasBegun)
+        if (_isFirstRoundDone)
         {
-            return NextAlone(duties, takers);
+            return CreateRetryMessages(groupRecipients, chosenNodes);
         }
 
-        _hasBegun = true;
+        _isFirstRoundDone = true;
         PublicationMessage[] all =
         [
-            new PublicationMessage([.. plan.Own.Where(node => !takers.ContainsKey(node.Id))], GroupsOnly: false, duties, HasAlternatives: false),
-            new PublicationMessage([.. takers.Values], GroupsOnly: false, duties, HasAlternatives: true),
+            new PublicationMessage([.. plan.UngroupedNodes.Where(node => !chosenNodes.ContainsKey(node.Id))], GroupsOnly: false, groupRecipients, CanFailOver: false),
+            new PublicationMessage([.. chosenNodes.Values], GroupsOnly: false, groupRecipients, CanFailOver: true),
         ];
-        return [.. all.Where(static part => !part.Nodes.IsEmpty)];
+        return [.. all.Where(static message => !message.Nodes.IsEmpty)];
     }
 
     /// <summary>Records the outcome of a message at one of its recipients.</summary>
-    /// <param name="part">The message.</param>
+    /// <param name="message">The message.</param>
     /// <param name="node">The node instance that subscribed.</param>
     /// <param name="outcome">The outcome.</param>
     /// <param name="error">The reason for a failure, or null.</param>
@@ -75,44 +75,44 @@ internal sealed class PublicationProgress(PublicationPlan plan)
     /// The node instance that received the message. Its generation differs from that of <paramref name="node"/> if the node has restarted and its new
     /// subscriptions are not known yet.
     /// </param>
-    public void Report(PublicationMessage part, NodeInstance node, SendOutcome outcome, string? error, NodeInstance? instance = null)
+    public void Report(PublicationMessage message, NodeInstance node, SendOutcome outcome, string? error, NodeInstance? instance = null)
     {
-        var at = outcome is SendOutcome.Handled or SendOutcome.Failed ? instance ?? node : node;
-        var hadNoPart = outcome is SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused;
-        var hadDuty = false;
+        var target = outcome is SendOutcome.Handled or SendOutcome.Failed ? instance ?? node : node;
+        var isDefinitelyUnhandled = outcome is SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused;
+        var wasGroupRecipient = false;
         foreach (var group in _groups)
         {
-            if (group.Recipient == node && part.Duties.Contains(new GroupRecipient(group.Name, node.Id)))
+            if (group.Recipient == node && message.GroupRecipients.Contains(new GroupRecipient(group.Name, node.Id)))
             {
-                hadDuty = true;
-                group.Result = new PublishedTarget(at, group.Name, outcome, error);
-                group.IsOver = !hadNoPart;
+                wasGroupRecipient = true;
+                group.Result = new PublishedTarget(target, group.Name, outcome, error);
+                group.IsFinished = !isDefinitelyUnhandled;
             }
         }
 
-        if (!part.GroupsOnly && plan.Own.Contains(node))
+        if (!message.GroupsOnly && plan.UngroupedNodes.Contains(node))
         {
-            _own[node.Id] = new PublishedTarget(at, null, outcome, error);
-            if (hadNoPart && hadDuty)
+            _ungroupedResults[node.Id] = new PublishedTarget(target, null, outcome, error);
+            if (isDefinitelyUnhandled && wasGroupRecipient)
             {
                 // A node rejects the whole message if one of its queue groups cannot take the publication. Its subscriptions without a group may still accept
                 // the publication, so send it again for them.
-                _again.Add(node);
+                _resendUngrouped.Add(node);
             }
         }
     }
 
-    private List<PublicationMessage> NextAlone(List<GroupRecipient> duties, SortedDictionary<NodeId, NodeInstance> takers)
+    private List<PublicationMessage> CreateRetryMessages(List<GroupRecipient> groupRecipients, SortedDictionary<NodeId, NodeInstance> chosenNodes)
     {
-        List<PublicationMessage> parts = [];
-        foreach (var taker in takers.Values)
+        List<PublicationMessage> messages = [];
+        foreach (var chosen in chosenNodes.Values)
         {
-            parts.Add(new PublicationMessage([taker], GroupsOnly: !_again.Remove(taker), duties.FindAll(duty => duty.Node == taker.Id), HasAlternatives: true));
+            messages.Add(new PublicationMessage([chosen], GroupsOnly: !_resendUngrouped.Remove(chosen), groupRecipients.FindAll(recipient => recipient.Node == chosen.Id), CanFailOver: true));
         }
 
-        parts.AddRange(_again.Select(static node => new PublicationMessage([node], GroupsOnly: false, [], HasAlternatives: false)));
-        _again.Clear();
-        return parts;
+        messages.AddRange(_resendUngrouped.Select(static node => new PublicationMessage([node], GroupsOnly: false, [], CanFailOver: false)));
+        _resendUngrouped.Clear();
+        return messages;
     }
 
     private sealed class Group(string name, Queue<NodeInstance> candidates)
@@ -125,6 +125,6 @@ internal sealed class PublicationProgress(PublicationPlan plan)
 
         public PublishedTarget? Result { get; set; }
 
-        public bool IsOver { get; set; }
+        public bool IsFinished { get; set; }
     }
 }

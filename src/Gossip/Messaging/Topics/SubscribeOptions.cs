@@ -40,9 +40,9 @@ public sealed record SubscribeOptions
             throw new ArgumentOutOfRangeException(nameof(options), options.InboxCapacity, $"{nameof(InboxCapacity)} must be at least 1 and at most {TopicLimits.MaxInboxCapacity}.");
         }
 
-        if (options.QueueGroup is { } group && !IsName(group))
+        if (options.QueueGroup is { } group && !IsValidGroupName(group))
         {
-            throw new ArgumentException($"A queue group must have 1 to {TopicLimits.MaxGroupBytes} bytes of valid UTF-8. Replace '{MessageLimits.Cut(group, TopicLimits.MaxGroupBytes)}' with a valid name, or use null for no group.", nameof(options));
+            throw new ArgumentException($"A queue group must have 1 to {TopicLimits.MaxGroupBytes} bytes of valid UTF-8. Replace '{MessageLimits.Truncate(group, TopicLimits.MaxGroupBytes)}' with a valid name, or use null for no group.", nameof(options));
         }
 
         return options;
@@ -52,6 +52,6 @@ public sealed record SubscribeOptions
     /// Whether a string is a valid queue group name. Invalid UTF-16 is rejected, because encoding would change it and other nodes would see a
     /// different name.
     /// </summary>
-    private static bool IsName(string group) =>
+    private static bool IsValidGroupName(string group) =>
         Encoding.UTF8.GetBytes(group) is { Length: >= 1 and <= TopicLimits.MaxGroupBytes } bytes && Encoding.UTF8.GetString(bytes) == group;
 }

@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 
 /// <summary>Delivers a publication to the subscriptions of this node, independently of each other, and combines their outcomes.</summary>
 internal sealed class TopicDelivery(
-    IMessagingHost host, LocalSubscriptions local, MessageTypeRegistry types, InboundPipeline pipeline, MessagingCounters messages, TopicCounters counters, Func<NodeInstance, bool> isHeeded)
+    IMessagingHost host, LocalSubscriptions local, MessageTypeRegistry types, InboundPipeline pipeline, MessagingCounters messagingCounters, TopicCounters counters, Func<NodeInstance, bool> isAcceptedSender)
 {
     /// <summary>Handles a publication received from another node.</summary>
     public async ValueTask<MessagePayload> OnMessageAsync(MessageContext message, CancellationToken cancellationToken)
@@ -14,12 +14,12 @@ internal sealed class TopicDelivery(
             throw new AnswerException(Answer.Refused("malformed publication"));
         }
 
-        if (!types.IsKnown((int)publication.Payload.Kind))
+        if (!types.IsKnownCodec((int)publication.Payload.Kind))
         {
             throw new AnswerException(Answer.Refused(Refusal.UnknownCodec((int)publication.Payload.Kind)));
         }
 
-        if (!isHeeded(message.Sender))
+        if (!isAcceptedSender(message.Sender))
         {
             throw new AnswerException(new Answer(SendOutcome.NoHandler, "this client subscribes through another member"));
         }
@@ -35,14 +35,14 @@ internal sealed class TopicDelivery(
     /// <returns>Handled if all subscriptions handled it. Refused or NoHandler if none got it. Otherwise Failed.</returns>
     public async ValueTask<Answer> DeliverAsync(Publication publication, MessageContext message, CancellationToken cancellationToken)
     {
-        if (local.Choose(publication, out var chosen, out var full) is { } obstacle)
+        if (local.Choose(publication, out var chosen, out var fullCount) is { } refusal)
         {
-            return obstacle;
+            return refusal;
         }
 
         if (chosen.Count == 0)
         {
-            return full > 0 ? Answer.Refused(TopicInbox.Full) : new Answer(SendOutcome.NoHandler, $"this node has no subscription to '{publication.Topic}'");
+            return fullCount > 0 ? Answer.Refused(TopicInbox.FullReason) : new Answer(SendOutcome.NoHandler, $"this node has no subscription to '{publication.Topic}'");
         }
 
         var context = new MessageContext(types)
@@ -57,36 +57,36 @@ internal sealed class TopicDelivery(
             Payload = publication.Payload,
             Topic = publication.Topic,
         };
-        if (chosen.Count == 1 && full == 0)
+        if (chosen.Count == 1 && fullCount == 0)
         {
             return await HandleAsync(chosen[0], context, cancellationToken).ConfigureAwait(false);
         }
 
         // Each handler runs as a separate thread pool task, so a blocking handler does not delay the others.
         var answers = await Task.WhenAll(chosen.Select(subscription => Task.Run(() => HandleAsync(subscription, context, cancellationToken).AsTask(), CancellationToken.None))).ConfigureAwait(false);
-        return Sum(answers, full);
+        return CombineAnswers(answers, fullCount);
     }
 
-    private static Answer Sum(Answer[] answers, int full)
+    private static Answer CombineAnswers(Answer[] answers, int fullCount)
     {
         var handled = answers.Count(static answer => answer.Outcome == SendOutcome.Handled);
-        if (handled == answers.Length && full == 0)
+        if (handled == answers.Length && fullCount == 0)
         {
             return answers[0];
         }
 
         if (Array.TrueForAll(answers, static answer => answer.Outcome == SendOutcome.NoHandler))
         {
-            return full == 0 ? answers[0] : Answer.Refused(TopicInbox.Full);
+            return fullCount == 0 ? answers[0] : Answer.Refused(TopicInbox.FullReason);
         }
 
-        var why = Array.Find(answers, static answer => answer.Outcome != SendOutcome.Handled).Error ?? TopicInbox.Full;
-        return new Answer(SendOutcome.Failed, MessageLimits.Cut($"{answers.Length - handled + full} of {answers.Length + full} subscriptions: {why}", MessageLimits.MaxErrorBytes));
+        var firstError = Array.Find(answers, static answer => answer.Outcome != SendOutcome.Handled).Error ?? TopicInbox.FullReason;
+        return new Answer(SendOutcome.Failed, MessageLimits.Truncate($"{answers.Length - handled + fullCount} of {answers.Length + fullCount} subscriptions: {firstError}", MessageLimits.MaxErrorBytes));
     }
 
     private async ValueTask<Answer> HandleAsync(TopicSubscription subscription, MessageContext context, CancellationToken cancellationToken)
     {
-        if (host.Instruments is not { IsWatched: true } instruments)
+        if (host.Instruments is not { IsEnabled: true } instruments)
         {
             return await HandleUnmeasuredAsync(subscription, context, cancellationToken).ConfigureAwait(false);
         }
@@ -99,10 +99,10 @@ internal sealed class TopicDelivery(
 
     private async ValueTask<Answer> HandleUnmeasuredAsync(TopicSubscription subscription, MessageContext context, CancellationToken cancellationToken)
     {
-        var isPlaceLeft = true;
+        var hasReservedSlot = true;
         try
         {
-            await host.Hooks.RunAsync(host.TimeProvider, context, () => pipeline.RunAsync(TakePlace, context, cancellationToken)).ConfigureAwait(false);
+            await host.Hooks.RunAsync(host.TimeProvider, context, () => pipeline.RunAsync(InvokeConsumerAsync, context, cancellationToken)).ConfigureAwait(false);
             counters.CountDelivered();
             return new Answer(SendOutcome.Handled);
         }
@@ -114,7 +114,7 @@ internal sealed class TopicDelivery(
         {
             if (e is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
             {
-                messages.CountHandlerError();
+                messagingCounters.CountHandlerError();
                 host.Logger.SubscriptionFailed(subscription.Interest.Pattern, UntrustedText.Clean(context.Topic!), context.Sender, e);
             }
 
@@ -122,21 +122,21 @@ internal sealed class TopicDelivery(
         }
         finally
         {
-            if (isPlaceLeft)
+            if (hasReservedSlot)
             {
                 subscription.Consumer.Release(context.Size); // middleware did not call the handler
             }
         }
 
         // Middleware may call the handler several times. Only the first call has a reserved slot, so each later call reserves its own.
-        ValueTask<MessagePayload> TakePlace(MessageContext message, CancellationToken token)
+        ValueTask<MessagePayload> InvokeConsumerAsync(MessageContext message, CancellationToken token)
         {
-            if (!isPlaceLeft && !subscription.Consumer.TryReserve(message.Size))
+            if (!hasReservedSlot && !subscription.Consumer.TryReserve(message.Size))
             {
-                throw new AnswerException(Answer.Refused(TopicInbox.Full));
+                throw new AnswerException(Answer.Refused(TopicInbox.FullReason));
             }
 
-            isPlaceLeft = false;
+            hasReservedSlot = false;
             return subscription.Consumer.HandleAsync(message, token);
         }
     }

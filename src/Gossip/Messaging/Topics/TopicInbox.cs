@@ -11,20 +11,20 @@ namespace Gossip;
 /// </summary>
 public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposable
 {
-    internal const string Full = "the inbox of the subscription is full: see SubscribeOptions.InboxCapacity and MessagingOptions.HandlerBytes on the subscriber";
+    internal const string FullReason = "the inbox of the subscription is full: see SubscribeOptions.InboxCapacity and MessagingOptions.HandlerBytes on the subscriber";
 
     private readonly Consumer _consumer;
-    private readonly CancellationTokenRegistration _ending;
+    private readonly CancellationTokenRegistration _stopRegistration;
     private IAsyncDisposable? _subscription;
 
     internal TopicInbox(int capacity, long maxBytes, CancellationToken stopped)
     {
         _consumer = new Consumer(capacity, maxBytes);
-        _ending = stopped.UnsafeRegister(static consumer => ((Consumer)consumer!).Complete(), _consumer);
+        _stopRegistration = stopped.UnsafeRegister(static consumer => ((Consumer)consumer!).Complete(), _consumer);
     }
 
     /// <summary>The number of publications waiting to be read.</summary>
-    public int Count => _consumer.Waiting.GetValueOrDefault();
+    public int Count => _consumer.QueuedCount.GetValueOrDefault();
 
     internal ITopicConsumer Messages => _consumer;
 
@@ -51,7 +51,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
             await subscription.DisposeAsync().ConfigureAwait(false);
         }
 
-        await _ending.DisposeAsync().ConfigureAwait(false);
+        await _stopRegistration.DisposeAsync().ConfigureAwait(false);
         _consumer.Complete();
     }
 
@@ -67,7 +67,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
         private int _count;
         private long _bytes;
 
-        public int? Waiting => _channel.Reader.Count;
+        public int? QueuedCount => _channel.Reader.Count;
 
         public bool TryReserve(int size)
         {

@@ -11,7 +11,7 @@ internal static class TopicMessage
     public const int Interests = 16;
 
     /// <summary>A request that asks the receiver for its subscriptions.</summary>
-    public const int InterestsWanted = 17;
+    public const int GetInterests = 17;
 
     /// <summary>A message that carries a publication.</summary>
     public const int Publication = 18;

@@ -42,7 +42,7 @@ public sealed class TopicPattern
     /// <returns>Whether the text is a valid pattern.</returns>
     public static bool TryParse([NotNullWhen(true)] string? text, [NotNullWhen(true)] out TopicPattern? pattern)
     {
-        pattern = text is not null && TopicSyntax.Flaw(text, isPattern: true, out _) is null ? new TopicPattern(text) : null;
+        pattern = text is not null && TopicSyntax.FindError(text, isPattern: true, out _) is null ? new TopicPattern(text) : null;
         return pattern is not null;
     }
 

@@ -8,33 +8,33 @@ namespace Gossip.Messaging;
 /// definitely did not handle the publication, the group's next node is tried, until the timeout expires.
 /// </summary>
 internal sealed class TopicPublisher(
-    IMessagingHost host, MessageSender sender, LocalSubscriptions local, LocalPublications localPublications, InterestTracker follower, MessageTypeRegistry types, TopicCounters counters)
+    IMessagingHost host, MessageSender sender, LocalSubscriptions local, LocalPublications localPublications, InterestTracker tracker, MessageTypeRegistry types, TopicCounters counters)
 {
-    private long _lastLocal;
+    private long _lastLocalMessageId;
 
     public async ValueTask<PublishResult> PublishAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout);
         cancellationToken.ThrowIfCancellationRequested();
         var started = host.TimeProvider.GetTimestamp();
-        await follower.CatchUpAsync(options.Timeout / 2, cancellationToken).ConfigureAwait(false);
-        var progress = new PublicationProgress(Plan(topic));
+        await tracker.CatchUpAsync(options.Timeout / 2, cancellationToken).ConfigureAwait(false);
+        var progress = new PublicationProgress(CreatePlan(topic));
         counters.CountPublished();
-        while (progress.Next() is { Count: > 0 } parts)
+        while (progress.Next() is { Count: > 0 } messages)
         {
-            var left = options.Timeout - host.TimeProvider.GetElapsedTime(started);
-            if (left <= TimeSpan.Zero)
+            var remaining = options.Timeout - host.TimeProvider.GetElapsedTime(started);
+            if (remaining <= TimeSpan.Zero)
             {
                 break;
             }
 
             var publication = new Publication(topic, type, payload, GroupsOnly: false, []);
-            var running = Send(publication, parts, options with { Timeout = left }, cancellationToken);
-            foreach (var (part, answers) in parts.Zip(await Task.WhenAll(running).ConfigureAwait(false)))
+            var running = StartSends(publication, messages, options with { Timeout = remaining }, cancellationToken);
+            foreach (var (message, answers) in messages.Zip(await Task.WhenAll(running).ConfigureAwait(false)))
             {
                 foreach (var (node, (instance, outcome, error)) in answers)
                 {
-                    progress.Report(part, node, outcome, error, instance);
+                    progress.Report(message, node, outcome, error, instance);
                 }
             }
         }
@@ -43,14 +43,14 @@ internal sealed class TopicPublisher(
         return progress.Result;
     }
 
-    private PublicationPlan Plan(string topic)
+    private PublicationPlan CreatePlan(string topic)
     {
         var view = host.View;
         List<Subscriber> found = [];
         local.Match(topic, view.Local.Instance, found);
-        follower.Match(topic, found);
+        tracker.Match(topic, found);
         var start = unchecked((int)view.Local.Id.LowBits); // offsets the round-robin, so that publishers do not all start with the same subscriber
-        return PublicationPlan.For(found, StateOf, group => unchecked(start + follower.NextTurn(group)));
+        return PublicationPlan.Create(found, StateOf, group => unchecked(start + tracker.NextRoundRobinIndex(group)));
 
         MemberState StateOf(NodeInstance instance) =>
             view.Find(instance.Id) is not { } member || member.Instance != instance ? MemberState.Left
@@ -58,58 +58,58 @@ internal sealed class TopicPublisher(
             : member.State;
     }
 
-    private List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> Send(Publication publication, IReadOnlyList<PublicationMessage> parts, SendOptions options, CancellationToken cancellationToken)
+    private List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> StartSends(Publication publication, IReadOnlyList<PublicationMessage> messages, SendOptions options, CancellationToken cancellationToken)
     {
         List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> running = [];
-        (PublicationMessage Errand, MessagePayload Payload)? last = null;
-        List<(PublicationMessage Errand, Publication Publication, MessagePayload? Payload)> prepared = [];
-        foreach (var part in parts)
+        (PublicationMessage Message, MessagePayload Payload)? last = null;
+        List<(PublicationMessage Message, Publication Publication, MessagePayload? Payload)> prepared = [];
+        foreach (var message in messages)
         {
             // All messages are encoded, and their sizes checked, before the first one is sent.
-            var content = publication with { GroupsOnly = part.GroupsOnly, Duties = part.Duties };
+            var content = publication with { GroupsOnly = message.GroupsOnly, GroupRecipients = message.GroupRecipients };
             MessagePayload? payload = null;
-            if (part.Nodes.Any(node => node != host.Self))
+            if (message.Nodes.Any(node => node != host.Self))
             {
-                payload = last is { } before && before.Errand.Duties == part.Duties && before.Errand.GroupsOnly == part.GroupsOnly ? before.Payload : MessagePayload.FromBytes(content.Encode());
+                payload = last is { } before && before.Message.GroupRecipients == message.GroupRecipients && before.Message.GroupsOnly == message.GroupsOnly ? before.Payload : MessagePayload.FromBytes(content.Encode());
                 MessageLimits.CheckPayload(payload.Value);
-                last = (part, payload.Value);
+                last = (message, payload.Value);
             }
 
-            prepared.Add((part, content, payload));
+            prepared.Add((message, content, payload));
         }
 
-        foreach (var (part, content, payload) in prepared)
+        foreach (var (message, content, payload) in prepared)
         {
-            running.Add(SendAsync(part, content, payload, options with { EndsEarly = part.HasAlternatives }, cancellationToken));
+            running.Add(SendAsync(message, content, payload, options with { FailsFast = message.CanFailOver }, cancellationToken));
         }
 
         return running;
     }
 
     private async Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>> SendAsync(
-        PublicationMessage part, Publication publication, MessagePayload? payload, SendOptions options, CancellationToken cancellationToken)
+        PublicationMessage message, Publication publication, MessagePayload? payload, SendOptions options, CancellationToken cancellationToken)
     {
         var self = host.Self;
-        var here = part.Nodes.Contains(self) ? DeliverHereAsync(publication, self, options, cancellationToken) : null;
-        var results = ImmutableArray.CreateBuilder<(NodeInstance, TargetResult)>(part.Nodes.Length);
+        var localDelivery = message.Nodes.Contains(self) ? DeliverLocallyAsync(publication, self, options, cancellationToken) : null;
+        var results = ImmutableArray.CreateBuilder<(NodeInstance, TargetResult)>(message.Nodes.Length);
         if (payload is { } bytes)
         {
-            var others = part.Nodes.Where(node => node != self).ToArray();
+            var others = message.Nodes.Where(node => node != self).ToArray();
             var sent = await sender.SendAsync(Target.Nodes(others.Select(static node => node.Id)), TopicMessage.Publication, bytes, options, cancellationToken).ConfigureAwait(false);
             var byId = sent.Targets.ToDictionary(static result => result.Target.Id);
             results.AddRange(others.Select(node => (node, byId[node.Id])));
         }
 
-        if (here is not null)
+        if (localDelivery is not null)
         {
-            var answer = await here.ConfigureAwait(false);
+            var answer = await localDelivery.ConfigureAwait(false);
             results.Add((self, new TargetResult(self, answer.Outcome, answer.Error)));
         }
 
         return results.DrainToImmutable();
     }
 
-    private async Task<Answer> DeliverHereAsync(Publication publication, NodeInstance self, SendOptions options, CancellationToken cancellationToken)
+    private async Task<Answer> DeliverLocallyAsync(Publication publication, NodeInstance self, SendOptions options, CancellationToken cancellationToken)
     {
         using var activity = GossipTracing.StartSend("gossip.send", TopicMessage.Publication, ActivityKind.Producer);
         var message = new MessageContext(types)
@@ -117,7 +117,7 @@ internal sealed class TopicPublisher(
             Sender = self,
             Type = TopicMessage.Publication,
             Verb = MessageVerb.Message,
-            Id = (ulong)Interlocked.Increment(ref _lastLocal),
+            Id = (ulong)Interlocked.Increment(ref _lastLocalMessageId),
             Created = host.TimeProvider.GetUtcNow(),
             Delivery = options.Delivery,
             Headers = GossipTracing.Inject(activity, options.Headers) ?? MessageLimits.EmptyHeaders,
@@ -125,9 +125,9 @@ internal sealed class TopicPublisher(
         };
         try
         {
-            var own = publication with { Duties = [.. publication.Duties.Where(duty => duty.Node == self.Id)] };
-            var answer = await localPublications.DeliverAsync(own, message, options.Timeout, cancellationToken).ConfigureAwait(false);
-            GossipTracing.End(activity, answer.Outcome, answer.Error);
+            var localPublication = publication with { GroupRecipients = [.. publication.GroupRecipients.Where(recipient => recipient.Node == self.Id)] };
+            var answer = await localPublications.DeliverAsync(localPublication, message, options.Timeout, cancellationToken).ConfigureAwait(false);
+            GossipTracing.SetOutcome(activity, answer.Outcome, answer.Error);
             return answer;
         }
         catch (Exception e)

@@ -16,7 +16,7 @@ internal sealed class TopicSubscription(Interest interest, ITopicConsumer consum
 internal interface ITopicConsumer
 {
     /// <summary>The number of publications waiting to be read, or null if the consumer has no inbox.</summary>
-    int? Waiting => null;
+    int? QueuedCount => null;
 
     /// <summary>Reserves a slot for a publication. Returns false if the consumer is full. A reserved slot must be used or released.</summary>
     bool TryReserve(int size);

@@ -6,11 +6,11 @@ namespace Gossip.Messaging;
 internal static class TopicSyntax
 {
     public const char Separator = '.';
-    public const string AnyLevel = "*";
-    public const string AllLevels = ">";
+    public const string SingleLevelWildcard = "*";
+    public const string MultiLevelWildcard = ">";
 
-    private const char Star = '*';
-    private const char Rest = '>';
+    private const char SingleLevelChar = '*';
+    private const char MultiLevelChar = '>';
 
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
     public static void ThrowIfInvalidTopic(string text) => ThrowIfInvalid(text, isPattern: false);
@@ -19,7 +19,7 @@ internal static class TopicSyntax
     public static void ThrowIfInvalidPattern(string text) => ThrowIfInvalid(text, isPattern: true);
 
     /// <summary>Describes the first error in a topic or pattern, and gets its position. Returns null if the text is valid.</summary>
-    public static string? Flaw(string text, bool isPattern, out int position)
+    public static string? FindError(string text, bool isPattern, out int position)
     {
         position = text.Length;
         if (Encoding.UTF8.GetByteCount(text) > TopicLimits.MaxTopicBytes)
@@ -39,9 +39,9 @@ internal static class TopicSyntax
                 return $"more than {TopicLimits.MaxLevels} levels";
             }
 
-            if (LevelFlaw(text.AsSpan(start, end - start), isPattern, isLast, ref position) is { } flaw)
+            if (FindLevelError(text.AsSpan(start, end - start), isPattern, isLast, ref position) is { } error)
             {
-                return flaw;
+                return error;
             }
 
             if (isLast)
@@ -53,17 +53,17 @@ internal static class TopicSyntax
         }
     }
 
-    private static string? LevelFlaw(ReadOnlySpan<char> level, bool isPattern, bool isLast, ref int position)
+    private static string? FindLevelError(ReadOnlySpan<char> level, bool isPattern, bool isLast, ref int position)
     {
         if (level.IsEmpty)
         {
             return "an empty level";
         }
 
-        if (level is [Star or Rest])
+        if (level is [SingleLevelChar or MultiLevelChar])
         {
             return !isPattern ? $"the wildcard {level[0]}, which is allowed only in patterns,"
-                : level[0] == Rest && !isLast ? "levels after >, which is allowed only as the last level,"
+                : level[0] == MultiLevelChar && !isLast ? "levels after >, which is allowed only as the last level,"
                 : null;
         }
 
@@ -73,7 +73,7 @@ internal static class TopicSyntax
             position = start + i;
             switch (level[i])
             {
-                case Star or Rest:
+                case SingleLevelChar or MultiLevelChar:
                     return $"{level[i]} within a level";
                 case var c when char.IsWhiteSpace(c):
                     return "white space";
@@ -95,9 +95,9 @@ internal static class TopicSyntax
     private static void ThrowIfInvalid(string text, bool isPattern)
     {
         ArgumentNullException.ThrowIfNull(text);
-        if (Flaw(text, isPattern, out var position) is { } flaw)
+        if (FindError(text, isPattern, out var position) is { } error)
         {
-            throw new TopicException(text, position, flaw, isPattern);
+            throw new TopicException(text, position, error, isPattern);
         }
     }
 }

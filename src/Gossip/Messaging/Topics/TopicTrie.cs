@@ -13,19 +13,19 @@ internal sealed class TopicTrie<T>
 
     public void Add(string pattern, T value)
     {
-        var at = _root;
+        var node = _root;
         foreach (var level in pattern.Split(TopicSyntax.Separator))
         {
-            if (level == TopicSyntax.AllLevels)
+            if (level == TopicSyntax.MultiLevelWildcard)
             {
-                (at.Further ??= []).Add(value);
+                (node.MultiLevelValues ??= []).Add(value);
                 return;
             }
 
-            at = at.Descend(level);
+            node = node.GetOrAddChild(level);
         }
 
-        (at.Exact ??= []).Add(value);
+        (node.ExactValues ??= []).Add(value);
     }
 
     /// <summary>Removes a value from a pattern, and prunes the trie nodes that become empty. Returns false if the value was not found.</summary>
@@ -34,26 +34,26 @@ internal sealed class TopicTrie<T>
     /// <summary>Appends the values of all patterns that match a topic.</summary>
     public void Match(ReadOnlySpan<char> topic, List<T> found) => Match(_root, topic, found);
 
-    private static bool Remove(Level at, ReadOnlySpan<string> levels, T value)
+    private static bool Remove(Level node, ReadOnlySpan<string> levels, T value)
     {
         if (levels.IsEmpty)
         {
-            return Remove(ref at.Exact, value);
+            return Remove(ref node.ExactValues, value);
         }
 
-        if (levels[0] == TopicSyntax.AllLevels)
+        if (levels[0] == TopicSyntax.MultiLevelWildcard)
         {
-            return Remove(ref at.Further, value);
+            return Remove(ref node.MultiLevelValues, value);
         }
 
-        if (at.Find(levels[0]) is not { } next || !Remove(next, levels[1..], value))
+        if (node.Find(levels[0]) is not { } next || !Remove(next, levels[1..], value))
         {
             return false;
         }
 
         if (next.IsEmpty)
         {
-            at.Drop(levels[0]);
+            node.RemoveChild(levels[0]);
         }
 
         return true;
@@ -74,20 +74,20 @@ internal sealed class TopicTrie<T>
         return true;
     }
 
-    private static void Match(Level at, ReadOnlySpan<char> topic, List<T> found)
+    private static void Match(Level node, ReadOnlySpan<char> topic, List<T> found)
     {
-        if (at.Further is not null)
+        if (node.MultiLevelValues is not null)
         {
-            found.AddRange(at.Further); // > needs at least one more level, and the topic always has one here
+            found.AddRange(node.MultiLevelValues); // > needs at least one more level, and the topic always has one here
         }
 
         var end = topic.IndexOf(TopicSyntax.Separator);
         var level = end < 0 ? topic : topic[..end];
-        Enter(at.Find(level), end < 0 ? default : topic[(end + 1)..], found);
-        Enter(at.Any, end < 0 ? default : topic[(end + 1)..], found);
+        MatchChild(node.Find(level), end < 0 ? default : topic[(end + 1)..], found);
+        MatchChild(node.WildcardChild, end < 0 ? default : topic[(end + 1)..], found);
     }
 
-    private static void Enter(Level? next, ReadOnlySpan<char> rest, List<T> found)
+    private static void MatchChild(Level? next, ReadOnlySpan<char> rest, List<T> found)
     {
         if (next is null)
         {
@@ -98,57 +98,57 @@ internal sealed class TopicTrie<T>
         {
             Match(next, rest, found);
         }
-        else if (next.Exact is not null)
+        else if (next.ExactValues is not null)
         {
-            found.AddRange(next.Exact);
+            found.AddRange(next.ExactValues);
         }
     }
 
     private sealed class Level
     {
-        private Dictionary<string, Level>? _named;
+        private Dictionary<string, Level>? _children;
 
         /// <summary>The values of patterns that end here.</summary>
-        public List<T>? Exact;
+        public List<T>? ExactValues;
 
         /// <summary>The values of patterns that continue from here with <c>&gt;</c>, the wildcard for all remaining levels.</summary>
-        public List<T>? Further;
+        public List<T>? MultiLevelValues;
 
-        public Level? Any { get; private set; }
+        public Level? WildcardChild { get; private set; }
 
-        public bool IsEmpty => Exact is null && Further is null && Any is null && _named is null;
+        public bool IsEmpty => ExactValues is null && MultiLevelValues is null && WildcardChild is null && _children is null;
 
         public Level? Find(ReadOnlySpan<char> level) =>
-            level is TopicSyntax.AnyLevel ? Any
-            : _named is not null && _named.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var next) ? next
+            level is TopicSyntax.SingleLevelWildcard ? WildcardChild
+            : _children is not null && _children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var next) ? next
             : null;
 
-        public Level Descend(string level)
+        public Level GetOrAddChild(string level)
         {
-            if (level == TopicSyntax.AnyLevel)
+            if (level == TopicSyntax.SingleLevelWildcard)
             {
-                return Any ??= new Level();
+                return WildcardChild ??= new Level();
             }
 
-            _named ??= new Dictionary<string, Level>(StringComparer.Ordinal);
-            if (!_named.TryGetValue(level, out var next))
+            _children ??= new Dictionary<string, Level>(StringComparer.Ordinal);
+            if (!_children.TryGetValue(level, out var next))
             {
                 next = new Level();
-                _named.Add(level, next);
+                _children.Add(level, next);
             }
 
             return next;
         }
 
-        public void Drop(string level)
+        public void RemoveChild(string level)
         {
-            if (level == TopicSyntax.AnyLevel)
+            if (level == TopicSyntax.SingleLevelWildcard)
             {
-                Any = null;
+                WildcardChild = null;
             }
-            else if (_named!.Remove(level) && _named.Count == 0)
+            else if (_children!.Remove(level) && _children.Count == 0)
             {
-                _named = null;
+                _children = null;
             }
         }
     }

@@ -11,19 +11,19 @@ internal sealed class AddressPlan : IDisposable
     /// The maximum number of ports that a node without a bind address tries, starting at the default port. It is large enough for all the nodes that
     /// parallel tests start on one machine.
     /// </summary>
-    private const int DeveloperPorts = 256;
+    private const int MaxLoopbackPorts = 256;
 
     /// <summary>
     /// The minimum number of loopback ports, starting at the default port, that a node without options uses as seeds. If the node had to bind a port beyond
     /// these, all ports below its own become seeds. They were in use, probably by other nodes.
     /// </summary>
-    private const int GuessedSeeds = 16;
+    private const int MinGuessedSeeds = 16;
 
-    private readonly WebDialer _web;
+    private readonly WebDialer _webDialer;
 
     private AddressPlan(SocketTransport sockets, ITransport transport, WebDialer web, TlsLinks? tls, NodeEndpoint advertised, IReadOnlyList<string> seeds)
     {
-        _web = web;
+        _webDialer = web;
         Tls = tls;
         Sockets = sockets;
         Transport = transport;
@@ -54,21 +54,21 @@ internal sealed class AddressPlan : IDisposable
             if (options.Network is { } network)
             {
                 var address = GossipAddress.ParseBind(options.BindAddress!);
-                var place = NodeEndpoint.From(address.Ip!, (ushort)address.Port);
-                return new AddressPlan(SocketTransport.Bind(new TransportOptions { BindEndpoint = place, DialOnly = true }), network.Bind(place), dialer, tls, place, [.. options.Seeds]);
+                var endpoint = NodeEndpoint.From(address.Ip!, (ushort)address.Port);
+                return new AddressPlan(SocketTransport.Bind(new TransportOptions { BindEndpoint = endpoint, DialOnly = true }), network.Bind(endpoint), dialer, tls, endpoint, [.. options.Seeds]);
             }
 
-            var own = options.Client || options.WebOnly ? OwnAddress.None
-                : await OwnAddress.OfAsync(options, resolver, OwnAddress.OfMachine, cancellationToken).ConfigureAwait(false);
+            var addresses = options.Client || options.WebOnly ? OwnAddress.None
+                : await OwnAddress.ResolveAsync(options, resolver, OwnAddress.GetMachineAddresses, cancellationToken).ConfigureAwait(false);
             transport = options.BindAddress is null && !options.Client && !options.WebOnly ? BindLoopback(options, dialer, gate, tls, time)
-                : SocketTransport.Bind(Transportation(options, dialer, gate, tls, time, own.Bind));
-            var advertised = own.At(transport.LocalEndpoint.Port);
-            if (WebOf(options) is { } web && !options.Client)
+                : SocketTransport.Bind(CreateTransportOptions(options, dialer, gate, tls, time, addresses.Bind));
+            var advertised = addresses.GetAdvertised(transport.LocalEndpoint.Port);
+            if (GetWebAddress(options) is { } web && !options.Client)
             {
                 advertised = options.WebOnly ? NodeEndpoint.From(web) : advertised with { Web = web };
             }
 
-            return new AddressPlan(transport, transport, dialer, tls, advertised, Seeding(options, advertised));
+            return new AddressPlan(transport, transport, dialer, tls, advertised, GetSeeds(options, advertised));
         }
         catch
         {
@@ -83,9 +83,9 @@ internal sealed class AddressPlan : IDisposable
     }
 
     /// <summary>Disposes the resources that outgoing web connections share. Call it after the transport is disposed.</summary>
-    public void Dispose() => _web.Dispose();
+    public void Dispose() => _webDialer.Dispose();
 
-    private static WebAddress? WebOf(GossipOptions options) =>
+    private static WebAddress? GetWebAddress(GossipOptions options) =>
         options.Web.Address is { } text && WebAddress.TryParse(text, out var web, out _) ? web : null;
 
     /// <summary>Binds to the default port on loopback, or to the next free port, so that processes started without options find each other.</summary>
@@ -95,37 +95,37 @@ internal sealed class AddressPlan : IDisposable
         {
             try
             {
-                return SocketTransport.Bind(Transportation(options, web, gate, tls, time, NodeEndpoint.From(IPAddress.Loopback, (ushort)port)));
+                return SocketTransport.Bind(CreateTransportOptions(options, web, gate, tls, time, NodeEndpoint.From(IPAddress.Loopback, (ushort)port)));
             }
-            catch (GossipBindException) when (port < GossipAddress.DefaultPort + DeveloperPorts - 1)
+            catch (GossipBindException) when (port < GossipAddress.DefaultPort + MaxLoopbackPorts - 1)
             {
                 // The port is in use, probably by a node of this cluster. Try the next one.
             }
         }
     }
 
-    private static TransportOptions Transportation(GossipOptions options, WebDialer web, NetworkGate gate, TlsLinks? tls, TimeProvider time, NodeEndpoint bind)
+    private static TransportOptions CreateTransportOptions(GossipOptions options, WebDialer web, NetworkGate gate, TlsLinks? tls, TimeProvider time, NodeEndpoint bind)
     {
-        var sockets = new TransportOptions
+        var transportOptions = new TransportOptions
         {
             BindEndpoint = bind,
             StreamOnly = !options.HasDatagrams,
             DialOnly = options.Client || options.WebOnly,
             MaxDatagramSize = options.MaxDatagramSize,
-            Admits = gate.Admits,
+            Admits = gate.SourceFilter,
             TimeProvider = time,
         };
         if (tls is not null)
         {
-            sockets = sockets with { Dialer = tls.Dial, CreateAccepted = tls.Accept };
+            transportOptions = transportOptions with { Dialer = tls.Dial, AcceptedLinkFactory = tls.Accept };
         }
 
-        var router = new LinkRouter(sockets.Dialer, web.Dial, sockets);
-        return sockets with { Dialer = options.Dialer is { } own ? new ApplicationDialer(own, router.Dial).Dial : router.Dial };
+        var router = new LinkRouter(transportOptions.Dialer, web.Dial, transportOptions);
+        return transportOptions with { Dialer = options.Dialer is { } customDialer ? new ApplicationDialer(customDialer, router.Dial).Dial : router.Dial };
     }
 
-    private static string[] Seeding(GossipOptions options, NodeEndpoint advertised) =>
+    private static string[] GetSeeds(GossipOptions options, NodeEndpoint advertised) =>
         options.Seeds.Count == 0 && !options.HasSeedProviders && (options.Client || (!options.WebOnly && options.BindAddress is null && advertised.IsLoopback))
-            ? [.. Enumerable.Range(GossipAddress.DefaultPort, Math.Clamp(advertised.Port - GossipAddress.DefaultPort, GuessedSeeds, DeveloperPorts)).Where(port => port != advertised.Port).Select(port => $"{IPAddress.Loopback}:{port}")]
+            ? [.. Enumerable.Range(GossipAddress.DefaultPort, Math.Clamp(advertised.Port - GossipAddress.DefaultPort, MinGuessedSeeds, MaxLoopbackPorts)).Where(port => port != advertised.Port).Select(port => $"{IPAddress.Loopback}:{port}")]
             : [.. options.Seeds];
 }

@@ -12,15 +12,15 @@ internal sealed class NetworkGate(IEnumerable<string> networks, TimeProvider tim
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly NetworkRange[] _ranges = [.. networks.Select(NetworkRange.Parse)];
-    private readonly LogLimit _warnings = new(time, WarningInterval);
+    private readonly LogLimit _warningLimit = new(time, WarningInterval);
     private Counter _refused;
 
     /// <summary>Tests whether a source address is accepted. Null if all addresses are accepted.</summary>
-    public Predicate<NodeEndpoint>? Admits => _ranges.Length == 0 ? null : IsAdmitted;
+    public Predicate<NodeEndpoint>? SourceFilter => _ranges.Length == 0 ? null : IsAllowed;
 
     public long Refused => _refused.Value;
 
-    private bool IsAdmitted(NodeEndpoint from)
+    private bool IsAllowed(NodeEndpoint from)
     {
         foreach (var range in _ranges)
         {
@@ -31,7 +31,7 @@ internal sealed class NetworkGate(IEnumerable<string> networks, TimeProvider tim
         }
 
         _refused.Add();
-        if (_warnings.TryTake())
+        if (_warningLimit.TryAcquire())
         {
             GossipLog.NetworkRefused(logger, from.ToString(), Refused);
         }

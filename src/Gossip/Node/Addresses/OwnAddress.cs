@@ -13,20 +13,20 @@ namespace Gossip.Node;
 internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Advertised)
 {
     /// <summary>The addresses of a node that does not listen.</summary>
-    public static OwnAddress None => new(NodeEndpoint.Nowhere, NodeEndpoint.Nowhere);
+    public static OwnAddress None => new(NodeEndpoint.NotListening, NodeEndpoint.NotListening);
 
     /// <summary>Determines the addresses from valid options.</summary>
     /// <param name="options">The options.</param>
     /// <param name="resolver">Resolves names.</param>
-    /// <param name="machine">Gets the addresses of this machine that other nodes may be able to reach, most likely first.</param>
+    /// <param name="getMachineAddresses">Gets the addresses of this machine that other nodes may be able to reach, most likely first.</param>
     /// <param name="cancellationToken">Cancels the lookups.</param>
     /// <exception cref="GossipAddressException">With these options, other nodes would not be able to reach this node.</exception>
-    public static async Task<OwnAddress> OfAsync(GossipOptions options, SeedResolver resolver, Func<IEnumerable<IPAddress>> machine, CancellationToken cancellationToken)
+    public static async Task<OwnAddress> ResolveAsync(GossipOptions options, SeedResolver resolver, Func<IEnumerable<IPAddress>> getMachineAddresses, CancellationToken cancellationToken)
     {
-        var bind = await BoundAsync(options, resolver, cancellationToken).ConfigureAwait(false);
+        var bind = await ResolveBindAsync(options, resolver, cancellationToken).ConfigureAwait(false);
         var advertised = options.AdvertiseAddress is { } text
-            ? await AdvertisedAsync(GossipAddress.ParseAdvertised(text), bind, options.Seeds, resolver, machine, cancellationToken).ConfigureAwait(false)
-            : FromOutside(bind, machine) ?? throw new GossipAddressException(
+            ? await ResolveAdvertisedAsync(GossipAddress.ParseAdvertised(text), bind, options.Seeds, resolver, getMachineAddresses, cancellationToken).ConfigureAwait(false)
+            : GetDefaultAdvertised(bind, getMachineAddresses) ?? throw new GossipAddressException(
                 $"BindAddress '{options.BindAddress}' listens on all addresses, but this machine has only loopback addresses. Set AdvertiseAddress to the address at which other nodes reach this one.");
         if (advertised.IsUnspecified)
         {
@@ -44,13 +44,13 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     }
 
     /// <summary>Gets the advertised address for a bound port.</summary>
-    public NodeEndpoint At(ushort port) => Advertised.Port == 0 ? Advertised with { Port = port } : Advertised;
+    public NodeEndpoint GetAdvertised(ushort port) => Advertised.Port == 0 ? Advertised with { Port = port } : Advertised;
 
     /// <summary>
     /// Gets the addresses of this machine. Interfaces with a gateway come first, because the virtual interfaces of container engines and hypervisors have
     /// no gateway.
     /// </summary>
-    public static IEnumerable<IPAddress> OfMachine() => NetworkInterface.GetAllNetworkInterfaces()
+    public static IEnumerable<IPAddress> GetMachineAddresses() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(nic => nic.OperationalStatus == OperationalStatus.Up && nic.NetworkInterfaceType != NetworkInterfaceType.Loopback)
         .Select(nic => nic.GetIPProperties())
         .OrderByDescending(ip => ip.GatewayAddresses.Any(gateway => NodeEndpoint.From(gateway.Address, 0) is { IsUnspecified: false }))
@@ -58,14 +58,14 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         .Select(unicast => unicast.Address)
         .Where(IsReachable);
 
-    private static async Task<NodeEndpoint> BoundAsync(GossipOptions options, SeedResolver resolver, CancellationToken cancellationToken)
+    private static async Task<NodeEndpoint> ResolveBindAsync(GossipOptions options, SeedResolver resolver, CancellationToken cancellationToken)
     {
         var address = GossipAddress.ParseBind(options.BindAddress ?? IPAddress.Loopback.ToString());
-        var bind = Best(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), isIpv4: true);
-        var isUnreachable = bind.IsLoopback && (address.Ip is null ? StandsForLoopback(address, bind) : options.AdvertiseAddress is null && options.Web.Address is null);
+        var bind = SelectPreferred(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), preferIpv4: true);
+        var isUnreachable = bind.IsLoopback && (address.Ip is null ? IsLoopbackAlias(address, bind) : options.AdvertiseAddress is null && options.Web.Address is null);
         foreach (var seed in isUnreachable ? options.Seeds : [])
         {
-            if (await IsElsewhereAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
+            if (await IsRemoteSeedAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
             {
                 throw new GossipAddressException(
                     $"BindAddress '{options.BindAddress ?? address.Host}' resolves to the loopback address {bind.ToIPAddress()}, so the seed '{seed}' could not reach this node. "
@@ -76,7 +76,7 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         return bind;
     }
 
-    private static async Task<bool> IsElsewhereAsync(string seed, SeedResolver resolver, CancellationToken cancellationToken)
+    private static async Task<bool> IsRemoteSeedAsync(string seed, SeedResolver resolver, CancellationToken cancellationToken)
     {
         try
         {
@@ -88,23 +88,23 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         }
     }
 
-    private static async Task<NodeEndpoint> AdvertisedAsync(
-        GossipAddress address, NodeEndpoint bind, IEnumerable<string> seeds, SeedResolver resolver, Func<IEnumerable<IPAddress>> machine, CancellationToken cancellationToken)
+    private static async Task<NodeEndpoint> ResolveAdvertisedAsync(
+        GossipAddress address, NodeEndpoint bind, IEnumerable<string> seeds, SeedResolver resolver, Func<IEnumerable<IPAddress>> getMachineAddresses, CancellationToken cancellationToken)
     {
-        var advertised = Best(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), bind.IsUnspecified || bind.IsIpv4);
-        if (!StandsForLoopback(address, advertised))
+        var advertised = SelectPreferred(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), bind.IsUnspecified || bind.IsIpv4);
+        if (!IsLoopbackAlias(address, advertised))
         {
             return advertised;
         }
 
-        if (FromOutside(bind, machine) is { } own)
+        if (GetDefaultAdvertised(bind, getMachineAddresses) is { } fallback)
         {
-            return own with { Port = advertised.Port };
+            return fallback with { Port = advertised.Port };
         }
 
         foreach (var seed in seeds)
         {
-            if (await IsElsewhereAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
+            if (await IsRemoteSeedAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
             {
                 throw new GossipAddressException(
                     $"AdvertiseAddress '{address.Host}' is {advertised.ToIPAddress()}, and this machine has only loopback addresses, so the seed '{seed}' could not reach this node. "
@@ -118,20 +118,20 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     /// <summary>
     /// Chooses one of the addresses that a host name resolves to. It prefers non-loopback addresses first, and the given address family second.
     /// </summary>
-    private static NodeEndpoint Best(IEnumerable<NodeEndpoint> endpoints, bool isIpv4) =>
-        endpoints.OrderBy(static endpoint => endpoint.IsLoopback).ThenBy(endpoint => endpoint.IsIpv4 != isIpv4).First();
+    private static NodeEndpoint SelectPreferred(IEnumerable<NodeEndpoint> endpoints, bool preferIpv4) =>
+        endpoints.OrderBy(static endpoint => endpoint.IsLoopback).ThenBy(endpoint => endpoint.IsIpv4 != preferIpv4).First();
 
     /// <summary>
     /// Whether a host name other than localhost resolves to loopback, as a Debian machine's own name does (127.0.1.1). If that address were advertised,
     /// other nodes would dial themselves.
     /// </summary>
-    private static bool StandsForLoopback(GossipAddress address, in NodeEndpoint endpoint) =>
+    private static bool IsLoopbackAlias(GossipAddress address, in NodeEndpoint endpoint) =>
         address.Ip is null && endpoint.IsLoopback && !SeedLookup.IsLocalhost(address.Host);
 
     /// <summary>Gets the default advertised address. Null if the node binds all addresses and the machine has only loopback addresses.</summary>
-    private static NodeEndpoint? FromOutside(NodeEndpoint bind, Func<IEnumerable<IPAddress>> machine) =>
+    private static NodeEndpoint? GetDefaultAdvertised(NodeEndpoint bind, Func<IEnumerable<IPAddress>> getMachineAddresses) =>
         !bind.IsUnspecified ? bind with { Port = 0 }
-        : machine().OrderBy(ip => bind.IsIpv4 && ip.AddressFamily == AddressFamily.InterNetworkV6).Select(static ip => (NodeEndpoint?)NodeEndpoint.From(ip, 0)).FirstOrDefault();
+        : getMachineAddresses().OrderBy(ip => bind.IsIpv4 && ip.AddressFamily == AddressFamily.InterNetworkV6).Select(static ip => (NodeEndpoint?)NodeEndpoint.From(ip, 0)).FirstOrDefault();
 
     private static bool IsReachable(IPAddress ip) =>
         !IPAddress.IsLoopback(ip)

@@ -89,22 +89,22 @@ public sealed class GossipChannels : IAsyncDisposable
 
     private async Task SendAllAsync()
     {
-        using var places = new SemaphoreSlim(Concurrency, Concurrency);
+        using var sendSlots = new SemaphoreSlim(Concurrency, Concurrency);
         await foreach (var message in _outbox.Reader.ReadAllAsync().ConfigureAwait(false))
         {
-            await places.WaitAsync().ConfigureAwait(false);
-            _ = SendAsync(message, places);
+            await sendSlots.WaitAsync().ConfigureAwait(false);
+            _ = SendAsync(message, sendSlots);
         }
 
         for (var i = 0; i < Concurrency; i++)
         {
-            await places.WaitAsync().ConfigureAwait(false); // once every slot is acquired, all sends have finished
+            await sendSlots.WaitAsync().ConfigureAwait(false); // once every slot is acquired, all sends have finished
         }
 
         _errors.Writer.TryComplete();
     }
 
-    private async Task SendAsync(OutgoingMessage message, SemaphoreSlim places)
+    private async Task SendAsync(OutgoingMessage message, SemaphoreSlim sendSlots)
     {
         try
         {
@@ -120,7 +120,7 @@ public sealed class GossipChannels : IAsyncDisposable
         }
         finally
         {
-            places.Release();
+            sendSlots.Release();
         }
     }
 }

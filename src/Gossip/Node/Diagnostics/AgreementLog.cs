@@ -9,42 +9,42 @@ namespace Gossip.Node;
 /// </summary>
 internal static partial class AgreementLog
 {
-    public static void Report(ILogger logger, string register, in AgreementEvent happening)
+    public static void Report(ILogger logger, string register, in AgreementEvent agreementEvent)
     {
-        switch (happening.Kind)
+        switch (agreementEvent.Kind)
         {
             case AgreementEventKind.Joined:
-                Joined(logger, register, happening.Text);
+                Joined(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.EpochChanged:
-                EpochChanged(logger, register, happening.Text);
+                EpochChanged(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.Reconfiguring:
-                Reconfiguring(logger, register, happening.Text);
+                Reconfiguring(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.ReconfigurationFailed:
-                ReconfigurationFailed(logger, register, happening.Text);
+                ReconfigurationFailed(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.StoreSuperseded:
-                StoreSuperseded(logger, happening.Text);
+                StoreSuperseded(logger, agreementEvent.Text);
                 break;
             case AgreementEventKind.ForeignCluster:
-                ForeignCluster(logger, register, happening.Text);
+                ForeignCluster(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.Lost:
-                Lost(logger, register, happening.Text);
+                Lost(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.Superseded:
-                Superseded(logger, register, happening.Text);
+                Superseded(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.Adopted:
-                Adopted(logger, register, happening.Text);
+                Adopted(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.RivalSuccessor:
-                RivalSuccessor(logger, register, happening.Text);
+                RivalSuccessor(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.Recovering:
-                Recovering(logger, register, happening.Text);
+                Recovering(logger, register, agreementEvent.Text);
                 break;
         }
     }

@@ -15,11 +15,11 @@ internal sealed class GossipMetrics : IDisposable
 {
     public const string MeterName = "Gossip";
 
-    private static readonly InstrumentAdvice<double> RoundTrips = new() { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5] };
+    private static readonly InstrumentAdvice<double> RoundTripBuckets = new() { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5] };
 
     private readonly GossipNode _node;
     private readonly Meter _meter;
-    private readonly Histogram<double> _probes;
+    private readonly Histogram<double> _probeDuration;
 
     public GossipMetrics(GossipNode node, IMeterFactory? factory)
     {
@@ -59,16 +59,16 @@ internal sealed class GossipMetrics : IDisposable
 
         Counter(node, "gossip.hooks.dropped", "{event}", "Events that were dropped because a hook was too slow.", _ => node.Hooks.Dropped);
 
-        _probes = _meter.CreateHistogram("gossip.probe.duration", "s", "Round-trip time of answered probes.", tags: null, RoundTrips);
-        CountProbes(node);
-        CountJoins(node);
-        CountTables(node);
-        CountSeals(node);
-        CountMessages(node);
-        CountTopics(node);
-        CountStreams(node);
-        CountBroadcasts(node);
-        CountLocks(node);
+        _probeDuration = _meter.CreateHistogram("gossip.probe.duration", "s", "Round-trip time of answered probes.", tags: null, RoundTripBuckets);
+        AddProbeInstruments(node);
+        AddJoinInstruments(node);
+        AddRegisterInstruments(node);
+        AddEncryptionInstruments(node);
+        AddMessageInstruments(node);
+        AddTopicInstruments(node);
+        AddStreamInstruments(node);
+        AddBroadcastInstruments(node);
+        AddLockInstruments(node);
     }
 
     public MessagingInstruments Messages { get; }
@@ -80,15 +80,15 @@ internal sealed class GossipMetrics : IDisposable
     /// <summary>Records the round trip of a probe.</summary>
     public void OnProbe(TimeSpan roundTrip)
     {
-        if (_probes.Enabled)
+        if (_probeDuration.Enabled)
         {
-            _probes.Record(roundTrip.TotalSeconds, NodeTag(_node.Runtime));
+            _probeDuration.Record(roundTrip.TotalSeconds, NodeTag(_node.Runtime));
         }
     }
 
     public void Dispose() => _meter.Dispose();
 
-    private void CountProbes(GossipNode node)
+    private void AddProbeInstruments(GossipNode node)
     {
         Counter(node, "gossip.suspicions.refuted", "{member}", "Suspected members that turned out to be alive: false alarms.", static runtime => runtime.Counters.Refuted);
         Counter(node, "gossip.probes.sent", "{probe}",
@@ -99,7 +99,7 @@ internal sealed class GossipMetrics : IDisposable
             "This node's health score, from 0 (healthy) to 8. It rises when the node misses replies.", static runtime => runtime.Pump.HealthScore);
     }
 
-    private void CountJoins(GossipNode node)
+    private void AddJoinInstruments(GossipNode node)
     {
         Gauge(node, "gossip.seeds", "{seed}", "Seed addresses that this node uses to find the cluster.", static runtime => runtime.Seeds.Count);
         _meter.CreateObservableCounter(
@@ -111,58 +111,58 @@ internal sealed class GossipMetrics : IDisposable
             "Attempts to join the cluster through an address, by outcome. The outcome None means success.");
     }
 
-    private void CountTables(GossipNode node)
+    private void AddRegisterInstruments(GossipNode node)
     {
-        _meter.CreateObservableGauge("gossip.table.voters", () => Tables(node, Voters), "{node}", "Voters by state, as far as this node knows.");
+        _meter.CreateObservableGauge("gossip.table.voters", () => MeasureRegisters(node, Voters), "{node}", "Voters by state, as far as this node knows.");
         _meter.CreateObservableGauge("gossip.table.majority",
-            () => Tables(node, static (table, tags) => [new(table.Observe()?.HasQuorum == true ? 1L : 0, tags)]), "{majority}",
+            () => MeasureRegisters(node, static (table, tags) => [new(table.PollStatus()?.HasQuorum == true ? 1L : 0, tags)]), "{majority}",
             "1 if a majority of the voters is available as far as this node knows, and 0 otherwise.");
         _meter.CreateObservableGauge("gossip.table.coordinator",
-            () => Tables(node, static (table, tags) => [new(table.Observe()?.IsCoordinator == true ? 1L : 0, tags)]), "{coordinator}",
+            () => MeasureRegisters(node, static (table, tags) => [new(table.PollStatus()?.IsCoordinator == true ? 1L : 0, tags)]), "{coordinator}",
             "1 if this node is the coordinator, which commits all changes, and 0 otherwise.");
-        _meter.CreateObservableCounter("gossip.table.elections", () => Tables(node, static (table, tags) => [new(table.Elections, tags)]), "{change}",
+        _meter.CreateObservableCounter("gossip.table.elections", () => MeasureRegisters(node, static (table, tags) => [new(table.Elections, tags)]), "{change}",
             "Times that this node became the coordinator.");
         _meter.CreateObservableCounter("gossip.table.commits",
-            () => Tables(node, static (table, tags) => [new(table.Known?.State.Height ?? 0, tags)]), "{commit}",
+            () => MeasureRegisters(node, static (table, tags) => [new(table.Known?.State.Height ?? 0, tags)]), "{commit}",
             "Latest version number of the table or lock store that this node knows. It rises as changes are committed.");
-        _meter.CreateObservableGauge("gossip.table.size", () => Tables(node, static (table, tags) => [new(Size(table.Known?.State), tags)]), "By",
+        _meter.CreateObservableGauge("gossip.table.size", () => MeasureRegisters(node, static (table, tags) => [new(Size(table.Known?.State), tags)]), "By",
             "Size of the data in the table or lock store. The limit for each is 3 MiB.");
 
         static IEnumerable<Measurement<long>> Voters(AgreementHost table, KeyValuePair<string, object?>[] tags) =>
-            table.Observe() is { } status
+            table.PollStatus() is { } status
                 ? status.Acceptors.CountBy(static voter => voter.State).Select(group => new Measurement<long>(group.Value, [.. tags, new("gossip.state", group.Key.ToString())]))
                 : [];
 
         static long Size(IRegisterState? state) => state switch
         {
-            TableState table => table.Bytes,
+            TableState table => table.SizeInBytes,
             CoordinationState locks => locks.Bytes,
             _ => 0,
         };
     }
 
-    private static IEnumerable<Measurement<long>> Tables(GossipNode node, Func<AgreementHost, KeyValuePair<string, object?>[], IEnumerable<Measurement<long>>> measure)
+    private static IEnumerable<Measurement<long>> MeasureRegisters(GossipNode node, Func<AgreementHost, KeyValuePair<string, object?>[], IEnumerable<Measurement<long>>> measure)
     {
         if (node.RuntimeOrNull is not { Table: { } table } runtime)
         {
             return [];
         }
 
-        var ofTable = measure(table.Agreement, [NodeTag(runtime), RegisterInstruments.Tag(RegisterRole.Table)]);
+        var tableMeasurements = measure(table.Agreement, [NodeTag(runtime), RegisterInstruments.Tag(RegisterRole.Table)]);
         return runtime.Coordination?.Host is { } locks
-            ? [.. ofTable, .. measure(locks.Agreement, [NodeTag(runtime), RegisterInstruments.Tag(RegisterRole.Coordination)])]
-            : ofTable;
+            ? [.. tableMeasurements, .. measure(locks.Agreement, [NodeTag(runtime), RegisterInstruments.Tag(RegisterRole.Coordination)])]
+            : tableMeasurements;
     }
 
-    private void CountSeals(GossipNode node)
+    private void AddEncryptionInstruments(GossipNode node)
     {
         Counter(node, "gossip.seal.sealed", "{packet}", "Packets that were encrypted.", static runtime => runtime.Seals.Sealed.Value);
         Counter(node, "gossip.seal.opened", "{packet}", "Packets that were decrypted.", static runtime => runtime.Seals.Opened.Value);
-        _meter.CreateObservableCounter("gossip.seal.refused", () => Refusals(node), "{packet}",
+        _meter.CreateObservableCounter("gossip.seal.refused", () => MeasureRefusedPackets(node), "{packet}",
             "Received packets that were unencrypted, could not be decrypted or were replayed, by reason.");
     }
 
-    private static IEnumerable<Measurement<long>> Refusals(GossipNode node)
+    private static IEnumerable<Measurement<long>> MeasureRefusedPackets(GossipNode node)
     {
         if (node.RuntimeOrNull is not { } runtime)
         {
@@ -181,7 +181,7 @@ internal sealed class GossipMetrics : IDisposable
         Measurement<long> Reason(string reason, long count) => new(count, NodeTag(runtime), new KeyValuePair<string, object?>("gossip.reason", reason));
     }
 
-    private void CountMessages(GossipNode node)
+    private void AddMessageInstruments(GossipNode node)
     {
         var counters = node.Messages.Counters;
         Counter(node, "gossip.messages.sent", "{message}",
@@ -205,7 +205,7 @@ internal sealed class GossipMetrics : IDisposable
         Gauge(node, "gossip.messages.pending", "{message}", "Sent reliable messages and requests that are waiting for an answer.", _ => node.Messages.InFlight);
     }
 
-    private void CountTopics(GossipNode node)
+    private void AddTopicInstruments(GossipNode node)
     {
         var counters = node.Topics.Counters;
         Counter(node, "gossip.topics.published", "{message}",
@@ -214,13 +214,13 @@ internal sealed class GossipMetrics : IDisposable
             "Publications handled on this node, counted once for each subscription that handled them.", _ => counters.Delivered);
         Counter(node, "gossip.topics.failovers", "{message}",
             "Times that a publication was retried on another node of a queue group.", _ => counters.Failovers);
-        Gauge(node, "gossip.topics.subscriptions", "{subscription}", "Distinct subscriptions on this node.", _ => node.Topics.Subscriptions);
+        Gauge(node, "gossip.topics.subscriptions", "{subscription}", "Distinct subscriptions on this node.", _ => node.Topics.SubscriptionCount);
         _meter.CreateObservableGauge("gossip.topics.waiting", () => WaitingInInboxes(node), "{message}",
             "Publications that are queued in subscription inboxes, by subscription pattern.");
-        Gauge(node, "gossip.topics.known", "{member}", "Members whose subscriptions this node knows.", _ => node.Topics.KnownMembers);
+        Gauge(node, "gossip.topics.known", "{member}", "Members whose subscriptions this node knows.", _ => node.Topics.KnownMemberCount);
     }
 
-    private void CountStreams(GossipNode node)
+    private void AddStreamInstruments(GossipNode node)
     {
         var counters = node.Streams.Counters;
         Gauge(node, "gossip.streams", "{stream}", "Streams that are open or opening.", _ => node.Streams.Count);
@@ -232,7 +232,7 @@ internal sealed class GossipMetrics : IDisposable
         Counter(node, "gossip.streams.sent.bytes", "By", "Bytes sent on streams.", _ => counters.BytesOut.Value);
     }
 
-    private void CountLocks(GossipNode node)
+    private void AddLockInstruments(GossipNode node)
     {
         var usage = node.Locks.Usage;
         Gauge(node, "gossip.locks.held", "{lock}", "Locks and leaderships that this node holds.", _ => usage.Held);
@@ -244,7 +244,7 @@ internal sealed class GossipMetrics : IDisposable
         Counter(node, "gossip.locks.lost", "{lock}", "Locks that this node lost before it released them.", _ => usage.Lost);
     }
 
-    private void CountBroadcasts(GossipNode node)
+    private void AddBroadcastInstruments(GossipNode node)
     {
         Counter(node, "gossip.broadcasts.sent", "{message}",
             "Broadcasts (best-effort messages to all members) that this node sent by gossip.", static runtime => runtime.Counters.BroadcastsSent);

@@ -7,7 +7,7 @@ internal sealed class LogLimit(TimeProvider time, TimeSpan interval)
     private long? _last;
 
     /// <summary>Whether the message may be logged. Returns true at most once per interval.</summary>
-    public bool TryTake()
+    public bool TryAcquire()
     {
         lock (_gate)
         {

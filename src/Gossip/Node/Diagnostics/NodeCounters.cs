@@ -17,7 +17,7 @@ internal sealed class NodeCounters
 
     public long this[MemberState state] => Interlocked.Read(ref _transitions[(int)state]);
 
-    public void Count(MemberState before, MemberState after)
+    public void CountTransition(MemberState before, MemberState after)
     {
         Interlocked.Increment(ref _transitions[(int)after]);
         Interlocked.Add(ref _refuted, before == MemberState.Suspect && after == MemberState.Alive ? 1 : 0);

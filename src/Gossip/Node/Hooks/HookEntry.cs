@@ -19,28 +19,28 @@ internal sealed class HookEntry : IDisposable
     private readonly Func<NodeEvent, CancellationToken, ValueTask> _hook;
     private long _bytes;
 
-    public HookEntry(HookFeed feed, Type kind, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
+    public HookEntry(HookFeed feed, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
     {
-        (_feed, Kind, _hook, _logger) = (feed, kind, hook, logger);
+        (_feed, EventType, _hook, _logger) = (feed, eventType, hook, logger);
         _queue = Channel.CreateBounded<NodeEvent>(
             new BoundedChannelOptions(Capacity) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }, OnDropped);
         _ = Task.Run(RunAsync);
     }
 
     /// <summary>The type of events for this hook. The hook also gets events of derived types.</summary>
-    public Type Kind { get; }
+    public Type EventType { get; }
 
-    public bool Wants(Type kind) => Kind.IsAssignableFrom(kind);
+    public bool Wants(Type eventType) => EventType.IsAssignableFrom(eventType);
 
-    public void Enqueue(NodeEvent happened)
+    public void Enqueue(NodeEvent nodeEvent)
     {
-        if (Interlocked.Add(ref _bytes, SizeOf(happened)) > MaxBytes)
+        if (Interlocked.Add(ref _bytes, SizeOf(nodeEvent)) > MaxBytes)
         {
-            OnDropped(happened);
+            OnDropped(nodeEvent);
         }
         else
         {
-            _queue.Writer.TryWrite(happened);
+            _queue.Writer.TryWrite(nodeEvent);
         }
     }
 
@@ -57,32 +57,32 @@ internal sealed class HookEntry : IDisposable
         _removed.Cancel();
     }
 
-    private static long SizeOf(NodeEvent happened) => happened switch
+    private static long SizeOf(NodeEvent nodeEvent) => nodeEvent switch
     {
         HandlerStarted started => started.Context.Size,
         HandlerEnded ended => ended.Context.Size,
         _ => 0,
     };
 
-    private void OnDropped(NodeEvent happened)
+    private void OnDropped(NodeEvent nodeEvent)
     {
-        Interlocked.Add(ref _bytes, -SizeOf(happened));
+        Interlocked.Add(ref _bytes, -SizeOf(nodeEvent));
         _feed.CountDropped();
     }
 
     private async Task RunAsync()
     {
-        await foreach (var happened in _queue.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
+        await foreach (var nodeEvent in _queue.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
         {
             if (_removed.IsCancellationRequested)
             {
                 return;
             }
 
-            Interlocked.Add(ref _bytes, -SizeOf(happened));
+            Interlocked.Add(ref _bytes, -SizeOf(nodeEvent));
             try
             {
-                await _hook(happened, _removed.Token).ConfigureAwait(false);
+                await _hook(nodeEvent, _removed.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (_removed.IsCancellationRequested)
             {
@@ -90,7 +90,7 @@ internal sealed class HookEntry : IDisposable
             }
             catch (Exception error)
             {
-                GossipLog.HookFailed(_logger, happened.GetType().Name, error);
+                GossipLog.HookFailed(_logger, nodeEvent.GetType().Name, error);
             }
         }
     }

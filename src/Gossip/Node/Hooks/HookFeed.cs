@@ -27,7 +27,7 @@ internal sealed class HookFeed(ILogger logger) : IMessagingHooks
     public IDisposable Add<TEvent>(Func<TEvent, CancellationToken, ValueTask> hook)
         where TEvent : NodeEvent
     {
-        var entry = new HookEntry(this, typeof(TEvent), (happened, token) => hook((TEvent)happened, token), logger);
+        var entry = new HookEntry(this, typeof(TEvent), (nodeEvent, token) => hook((TEvent)nodeEvent, token), logger);
         lock (_gate)
         {
             _entries = _entries.Add(entry);
@@ -55,13 +55,13 @@ internal sealed class HookFeed(ILogger logger) : IMessagingHooks
         }
     }
 
-    public void Publish(NodeEvent happened)
+    public void Publish(NodeEvent nodeEvent)
     {
         foreach (var entry in _entries)
         {
-            if (entry.Wants(happened.GetType()))
+            if (entry.Wants(nodeEvent.GetType()))
             {
-                entry.Enqueue(happened);
+                entry.Enqueue(nodeEvent);
             }
         }
     }

@@ -4,7 +4,7 @@ using Gossip.Primitives;
 namespace Gossip.Node;
 
 /// <summary>The outcome of a join through one endpoint of an address.</summary>
-internal readonly record struct JoinOutcome(JoinResult Result, NodeEndpoint Through)
+internal readonly record struct JoinOutcome(JoinResult Result, NodeEndpoint Endpoint)
 {
     /// <summary>The maximum number of failures quoted in one error message. A name can resolve to hundreds of endpoints that do not answer.</summary>
     private const int MaxQuoted = 8;
@@ -13,18 +13,18 @@ internal readonly record struct JoinOutcome(JoinResult Result, NodeEndpoint Thro
     /// Combines the failures of all endpoints into one outcome, whose message lists the endpoints. The most informative failure determines the
     /// <see cref="JoinFailure"/>: a refusal by a gossip node says more than no answer.
     /// </summary>
-    public static JoinOutcome Worst(string address, IReadOnlyList<JoinOutcome> failed)
+    public static JoinOutcome CombineFailures(string address, IReadOnlyList<JoinOutcome> failed)
     {
-        var telling = failed.MaxBy(static outcome => Rank(outcome.Result.Failure));
+        var mostInformative = failed.MaxBy(static outcome => Rank(outcome.Result.Failure));
         if (failed.Count == 1)
         {
-            return telling;
+            return mostInformative;
         }
 
-        var reported = failed.Take(MaxQuoted).Select(static outcome => outcome.Result.Error!.Message);
+        var messages = failed.Take(MaxQuoted).Select(static outcome => outcome.Result.Error!.Message);
         var rest = failed.Count > MaxQuoted ? string.Create(CultureInfo.InvariantCulture, $" {failed.Count - MaxQuoted} more failed.") : "";
-        var message = $"Cannot join through {UntrustedText.Clean(address)}, which resolves to {failed.Count} endpoints. {string.Join(' ', reported)}{rest}";
-        return telling with { Result = telling.Result with { Error = new GossipJoinException(telling.Result.Failure, message) } };
+        var message = $"Cannot join through {UntrustedText.Clean(address)}, which resolves to {failed.Count} endpoints. {string.Join(' ', messages)}{rest}";
+        return mostInformative with { Result = mostInformative.Result with { Error = new GossipJoinException(mostInformative.Result.Failure, message) } };
     }
 
     private static int Rank(JoinFailure failure) => failure switch

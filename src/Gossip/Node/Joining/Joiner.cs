@@ -15,11 +15,11 @@ namespace Gossip.Node;
 internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint> self, TimeProvider time)
 {
     /// <summary>The number of high bits that are cleared in the first join token (request id), so that incrementing the token never overflows.</summary>
-    private const int SparedBits = 2;
+    private const int TokenHeadroomBits = 2;
 
     private readonly ConcurrentDictionary<long, Waiter> _pending = new();
     private readonly long[] _outcomes = new long[Enum.GetValues<JoinFailure>().Length];
-    private long _token = FirstToken();
+    private long _lastToken = CreateFirstToken();
 
     /// <summary>The number of attempts by their outcome.</summary>
     public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes => Enum.GetValues<JoinFailure>().Select(outcome => (outcome, Volatile.Read(ref _outcomes[(int)outcome])));
@@ -108,36 +108,36 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
     /// <summary>Tries the given endpoints of an address. There must be at least one.</summary>
     public async Task<JoinOutcome> JoinAsync(string address, IReadOnlyList<NodeEndpoint> endpoints, CancellationToken cancellationToken)
     {
-        var others = SeedEndpoints.Unknown(endpoints, self(), static _ => false);
+        var others = SeedEndpoints.SelectUnknown(endpoints, self(), static _ => false);
         if (others.Count == 0)
         {
-            return new JoinOutcome(Result(address, endpoints[0], JoinStatus.Self, null), endpoints[0]);
+            return new JoinOutcome(CreateResult(address, endpoints[0], JoinStatus.Self, null), endpoints[0]);
         }
 
-        var tried = await StaggeredAttempts.RunAsync(
+        var outcomes = await StaggeredAttempts.RunAsync(
             others,
             async (endpoint, token) => new JoinOutcome(await JoinAsync(address, endpoint, token).ConfigureAwait(false), endpoint),
             static outcome => outcome.Result.Succeeded,
             time,
             cancellationToken).ConfigureAwait(false);
-        return tried[^1].Result.Succeeded ? tried[^1] : JoinOutcome.Worst(address, tried);
+        return outcomes[^1].Result.Succeeded ? outcomes[^1] : JoinOutcome.CombineFailures(address, outcomes);
     }
 
     /// <summary>Tries one endpoint of an address.</summary>
     private async Task<JoinResult> JoinAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
     {
-        var result = await TryAsync(address, endpoint, cancellationToken).ConfigureAwait(false);
+        var result = await JoinOnceAsync(address, endpoint, cancellationToken).ConfigureAwait(false);
         Interlocked.Increment(ref _outcomes[(int)result.Failure]);
 
         // After a StaleGeneration answer, the node raises its generation, which ends its other pending joins as Stopped. Both cases get one retry.
         return result.Failure is JoinFailure.StaleGeneration or JoinFailure.Stopped
-            ? await TryAsync(address, endpoint, cancellationToken).ConfigureAwait(false)
+            ? await JoinOnceAsync(address, endpoint, cancellationToken).ConfigureAwait(false)
             : result;
     }
 
-    private async Task<JoinResult> TryAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
+    private async Task<JoinResult> JoinOnceAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
     {
-        var token = Interlocked.Increment(ref _token);
+        var token = Interlocked.Increment(ref _lastToken);
         var waiter = new Waiter(endpoint);
         _pending[token] = waiter;
         try
@@ -150,11 +150,11 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
                 },
                 cancellationToken).ConfigureAwait(false);
             var settled = await waiter.Completion.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-            return Result(address, endpoint, settled.Status, settled.Subject, settled.Reason);
+            return CreateResult(address, endpoint, settled.Status, settled.Subject, settled.Reason);
         }
         catch (GossipStateException)
         {
-            return Result(address, endpoint, JoinStatus.Stopped, null); // the node has stopped
+            return CreateResult(address, endpoint, JoinStatus.Stopped, null); // the node has stopped
         }
         finally
         {
@@ -166,14 +166,14 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
     /// Generates the first join token, the number that ties an answer to its join request. It is random, so that a replayed answer to an earlier run's
     /// request does not match.
     /// </summary>
-    private static long FirstToken()
+    private static long CreateFirstToken()
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong)];
         RandomNumberGenerator.Fill(bytes);
-        return (long)(BinaryPrimitives.ReadUInt64BigEndian(bytes) >> SparedBits);
+        return (long)(BinaryPrimitives.ReadUInt64BigEndian(bytes) >> TokenHeadroomBits);
     }
 
-    private static JoinResult Result(string address, NodeEndpoint endpoint, JoinStatus status, NodeInstance? by, string? reason = null)
+    private static JoinResult CreateResult(string address, NodeEndpoint endpoint, JoinStatus status, NodeInstance? acceptedBy, string? reason = null)
     {
         var (failure, problem) = status switch
         {
@@ -206,7 +206,7 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
             _ => (JoinFailure.Stopped, "the node left or stopped meanwhile."),
         };
         return failure == JoinFailure.None
-            ? new JoinResult(address, failure, by, null)
+            ? new JoinResult(address, failure, acceptedBy, null)
             : new JoinResult(address, failure, null, new GossipJoinException(failure, $"Cannot join through {UntrustedText.Clean(address)} ({endpoint}): {problem}"));
     }
 

@@ -14,11 +14,11 @@ internal static class StaggeredAttempts
     public static async Task<IReadOnlyList<TResult>> RunAsync<TCandidate, TResult>(
         IReadOnlyList<TCandidate> candidates,
         Func<TCandidate, CancellationToken, Task<TResult>> attempt,
-        Func<TResult, bool> wins,
+        Func<TResult, bool> isSuccess,
         TimeProvider time,
         CancellationToken cancellationToken)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var attemptsCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         List<Task<TResult>> running = [];
         List<TResult> results = [];
         try
@@ -27,7 +27,7 @@ internal static class StaggeredAttempts
             {
                 if (next < candidates.Count)
                 {
-                    running.Add(attempt(candidates[next++], end.Token));
+                    running.Add(attempt(candidates[next++], attemptsCts.Token));
                 }
 
                 Task first = Task.WhenAny(running);
@@ -45,7 +45,7 @@ internal static class StaggeredAttempts
                 {
                     running.Remove(done);
                     results.Add(await done.ConfigureAwait(false));
-                    if (wins(results[^1]))
+                    if (isSuccess(results[^1]))
                     {
                         return results;
                     }
@@ -56,7 +56,7 @@ internal static class StaggeredAttempts
         }
         finally
         {
-            await end.CancelAsync().ConfigureAwait(false);
+            await attemptsCts.CancelAsync().ConfigureAwait(false);
             await ((Task)Task.WhenAll(running)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -5,15 +5,15 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Node;
 
 /// <summary>Reports packets that could not be decrypted. It logs rate-limited warnings, and fails the pending joins through a peer whose keys differ.</summary>
-internal sealed class KeyMismatchWatch(Action<NodeEndpoint> mismatch, TimeProvider time, ILogger logger) : ISealedTransportOwner
+internal sealed class KeyMismatchWatch(Action<NodeEndpoint> onMismatch, TimeProvider time, ILogger logger) : ISealedTransportOwner
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
-    private readonly LogLimit _warnings = new(time, WarningInterval);
+    private readonly LogLimit _warningLimit = new(time, WarningInterval);
 
     public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId)
     {
-        if (!_warnings.TryTake())
+        if (!_warningLimit.TryAcquire())
         {
             return;
         }
@@ -24,7 +24,7 @@ internal sealed class KeyMismatchWatch(Action<NodeEndpoint> mismatch, TimeProvid
                 GossipLog.UnsealedRefused(logger, from.ToString());
                 break;
             case SealVerdict.UnknownKey:
-                GossipLog.UnknownKeyRefused(logger, from.ToString(), RingKey.IdText(keyId));
+                GossipLog.UnknownKeyRefused(logger, from.ToString(), RingKey.FormatId(keyId));
                 break;
             default:
                 GossipLog.BadSealRefused(logger, from.ToString());
@@ -32,13 +32,13 @@ internal sealed class KeyMismatchWatch(Action<NodeEndpoint> mismatch, TimeProvid
         }
     }
 
-    public void OnNotUnderstood(in NodeEndpoint from, byte keyId)
+    public void OnRefusedByPeer(in NodeEndpoint from, byte keyId)
     {
-        if (_warnings.TryTake())
+        if (_warningLimit.TryAcquire())
         {
-            GossipLog.NotUnderstood(logger, from.ToString(), RingKey.IdText(keyId));
+            GossipLog.NotUnderstood(logger, from.ToString(), RingKey.FormatId(keyId));
         }
     }
 
-    public void OnKeyMismatch(in NodeEndpoint dialled) => mismatch(dialled);
+    public void OnKeyMismatch(in NodeEndpoint dialled) => onMismatch(dialled);
 }

@@ -251,7 +251,7 @@ public class GossipOptions
     /// Whether the user configured a dynamic source of seeds. The provider that reads the .NET host's configuration does not count, because every hosted node
     /// has it.
     /// </summary>
-    internal bool HasSeedProviders => SeedsFile is not null || SeedProviders.Any(static provider => provider is not ConfigurationSeeds { IsHosts: true });
+    internal bool HasSeedProviders => SeedsFile is not null || SeedProviders.Any(static provider => provider is not ConfigurationSeeds { IsAddedByHost: true });
 
     /// <summary>The registered message types. Each .NET type that is sent or handled needs the same number on all nodes.</summary>
     public MessageTypeRegistry MessageTypes { get; } = new();

@@ -46,9 +46,9 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         WebOptionsCheck.Check(options, failures);
         TlsOptionsCheck.Check(options, failures);
         CheckKeys(options, failures);
-        CheckContent(options, failures);
-        CheckPart(nameof(options.Messaging), () => Present(options.Messaging).Checked(), failures);
-        CheckPart(nameof(options.Streaming), () => Present(options.Streaming).Checked(), failures);
+        CheckTagsAndMetadata(options, failures);
+        CheckNestedOptions(nameof(options.Messaging), () => NotNull(options.Messaging).Validate(), failures);
+        CheckNestedOptions(nameof(options.Streaming), () => NotNull(options.Streaming).Checked(), failures);
         TableOptionsCheck.Check(options, ListensOnLoopbackOnly(options), failures);
         Require(options.MaxDatagramSize is >= MinDatagramSize and <= MaxDatagramSize, failures,
             $"{nameof(options.MaxDatagramSize)} is {options.MaxDatagramSize}: choose {MinDatagramSize} to {MaxDatagramSize} bytes.");
@@ -71,8 +71,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             $"{nameof(options.ServiceId)} is null or longer than {MaxNameLength} characters: give every node the same text, or leave it out.");
         CheckCharacters(nameof(options.ClusterName), options.ClusterName, failures);
         CheckCharacters(nameof(options.ServiceId), options.ServiceId, failures);
-        CheckEnds($"{nameof(options.ClusterName)} is", options.ClusterName, failures);
-        CheckEnds($"{nameof(options.ServiceId)} is", options.ServiceId, failures);
+        CheckTrimmed($"{nameof(options.ClusterName)} is", options.ClusterName, failures);
+        CheckTrimmed($"{nameof(options.ServiceId)} is", options.ServiceId, failures);
         CheckNodeId(options.NodeId, failures);
         Require(options.ApplicationVersion is not null && Encoding.UTF8.GetByteCount(options.ApplicationVersion) <= MaxTextBytes, failures,
             $"{nameof(options.ApplicationVersion)} is null or longer than {MaxTextBytes} bytes: shorten it, or leave it out.");
@@ -91,7 +91,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             $"{nameof(GossipOptions.NodeId)} is empty, longer than {MaxNameLength} characters, or has spaces around it: {remedy}.");
         Require(!(id.Count(static c => c == '0') == 2 * global::Gossip.NodeId.Size && id.All(static c => c is '0' or '-' or '{' or '}')), failures,
             $"{nameof(GossipOptions.NodeId)} is all zeros, which means no node: {remedy}.");
-        Require(TableOptionsCheck.ShellOnly(id) is null, failures,
+        Require(TableOptionsCheck.FindShellSyntax(id) is null, failures,
             $"{nameof(GossipOptions.NodeId)} is {id}, a variable that was not replaced by its value, so all nodes would have the same identity: define the variable first, or {remedy}.");
         CheckCharacters(nameof(GossipOptions.NodeId), id, failures);
     }
@@ -109,8 +109,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     /// Rejects spaces and quotation marks around a name, because nodes compare names exactly. The configuration reader strips these characters. However,
     /// application code may set a name that it read from a file or an environment variable.
     /// </summary>
-    private static void CheckEnds(string where, string? name, List<string> failures) => Require(name is null || name.Any(char.IsControl) || TextValue.Bare(name) == name, failures,
-        $"{where} '{name}', with blanks or quotation marks around it: remove them where the value is set. Nodes compare names exactly, so these characters would make it a different name.");
+    private static void CheckTrimmed(string messagePrefix, string? name, List<string> failures) => Require(name is null || name.Any(char.IsControl) || TextValue.Unquote(name) == name, failures,
+        $"{messagePrefix} '{name}', with blanks or quotation marks around it: remove them where the value is set. Nodes compare names exactly, so these characters would make it a different name.");
 
     private static void CheckAddresses(GossipOptions options, List<string> failures)
     {
@@ -122,7 +122,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             {
                 failures.Add($"{nameof(options.Seeds)} contains null: give an address such as 10.0.0.4:{GossipAddress.DefaultPort}.");
             }
-            else if (!GossipAddress.TryParse(seed, out _) && TextValue.Entries(seed).Skip(1).Any())
+            else if (!GossipAddress.TryParse(seed, out _) && TextValue.SplitList(seed).Skip(1).Any())
             {
                 failures.Add($"{nameof(options.Seeds)} contains '{seed}', which is several addresses: add each address as its own entry.");
             }
@@ -214,13 +214,13 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     private static bool IsLoopback(GossipAddress? bind) =>
         bind is null || bind.Host == "localhost" || (IPAddress.TryParse(bind.Host, out var ip) && IPAddress.IsLoopback(ip));
 
-    private static void CheckContent(GossipOptions options, List<string> failures)
+    private static void CheckTagsAndMetadata(GossipOptions options, List<string> failures)
     {
         foreach (var tag in options.Tags)
         {
             Require(!string.IsNullOrEmpty(tag) && Encoding.UTF8.GetByteCount(tag) <= MaxTextBytes, failures,
                 $"{nameof(options.Tags)} contains '{tag}': use 1 to {MaxTextBytes} bytes for each tag.");
-            CheckEnds($"{nameof(options.Tags)} contains", tag, failures);
+            CheckTrimmed($"{nameof(options.Tags)} contains", tag, failures);
         }
 
         foreach (var (key, value) in options.Metadata)
@@ -231,12 +231,12 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
 
         if (failures.Count == 0)
         {
-            CheckRoom(options, failures);
+            CheckMetadataSize(options, failures);
         }
     }
 
     /// <summary>Checks the total size of the initial tags and metadata, by the same rule that applies to changes at run time.</summary>
-    private static void CheckRoom(GossipOptions options, List<string> failures)
+    private static void CheckMetadataSize(GossipOptions options, List<string> failures)
     {
         var facts = new FactSet(new FactLimits { MaxBytes = options.MaxMetadataBytes });
         var stamp = 0UL;
@@ -258,7 +258,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         }
     }
 
-    private static void CheckPart(string option, Action check, List<string> failures)
+    private static void CheckNestedOptions(string option, Action check, List<string> failures)
     {
         try
         {
@@ -270,7 +270,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         }
     }
 
-    private static T Present<T>(T? options)
+    private static T NotNull<T>(T? options)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -18,9 +18,9 @@ internal static class OptionWarnings
             GossipLog.TagWithComma(logger, tag); // probably meant as several tags, but a tag that is set in code is not split at commas
         }
 
-        foreach (var (option, text) in Texts(options))
+        foreach (var (option, text) in GetTextOptions(options))
         {
-            if (TextValue.Variable(text) is { } variable)
+            if (TextValue.FindVariable(text) is { } variable)
             {
                 GossipLog.VariableKept(logger, option, UntrustedText.Clean(text, UntrustedText.MaxQuoted), variable);
             }
@@ -28,7 +28,7 @@ internal static class OptionWarnings
     }
 
     /// <summary>Gets the free-text options. Validation does not refuse an unexpanded variable in them, so they need a warning.</summary>
-    private static IEnumerable<(string Option, string? Text)> Texts(GossipOptions options) =>
+    private static IEnumerable<(string Option, string? Text)> GetTextOptions(GossipOptions options) =>
     [
         (nameof(options.ClusterName), options.ClusterName),
         (nameof(options.ServiceId), options.ServiceId),

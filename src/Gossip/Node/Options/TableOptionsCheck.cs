@@ -11,7 +11,7 @@ internal static class TableOptionsCheck
     private const string Expect = $"{Table}.{nameof(TableOptions.Expect)}";
     private const string ExpectOf = $"{Table}.{nameof(TableOptions.ExpectOf)}";
     private const string InitialNodes = $"{Table}.{nameof(TableOptions.InitialNodes)}";
-    private const string UseNumber = $"set {InitialNodes} to the number of nodes that the cluster starts with, on every node";
+    private const string InitialNodesAdvice = $"set {InitialNodes} to the number of nodes that the cluster starts with, on every node";
 
     private const int MaxZoneBytes = 256;
 
@@ -29,9 +29,9 @@ internal static class TableOptionsCheck
 
         Require(table.DataDirectory is not { } path || !string.IsNullOrWhiteSpace(path), failures,
             $"{Table}.{nameof(table.DataDirectory)} is empty: name a directory, or leave it out to keep the table in memory.");
-        if (table.DataDirectory is { } directory && ShellOnly(directory) is { } sign)
+        if (table.DataDirectory is { } directory && FindShellSyntax(directory) is { } shellSyntax)
         {
-            failures.Add($"{Table}.{nameof(table.DataDirectory)} is {directory}, but only a shell interprets {sign}: the table would be stored under that literal path, and in a container it would be lost when the container is removed. Write the whole path, such as /var/lib/app/table.");
+            failures.Add($"{Table}.{nameof(table.DataDirectory)} is {directory}, but only a shell interprets {shellSyntax}: the table would be stored under that literal path, and in a container it would be lost when the container is removed. Write the whole path, such as /var/lib/app/table.");
         }
 
         Require(table.Zone is not null && Encoding.UTF8.GetByteCount(table.Zone) <= MaxZoneBytes, failures,
@@ -41,7 +41,7 @@ internal static class TableOptionsCheck
         Require(Enum.IsDefined(table.VersionFloor), failures,
             $"{Table}.{nameof(table.VersionFloor)} is {table.VersionFloor}: choose {string.Join(" or ", Enum.GetNames<TableVersionFloor>())}.");
         CheckExpected(table, failures);
-        CheckNumber(table, failures);
+        CheckInitialNodes(table, failures);
         switch (table.Founding)
         {
             case TableFounding.Seeds when table.Votes && !options.Client && table.InitialNodes == 0:
@@ -60,11 +60,11 @@ internal static class TableOptionsCheck
     /// Describes the part of a path that only a shell interprets, such as quotes, '~' or a variable. Returns null if there is none. Such parts reach the node
     /// unchanged if the path comes from a configuration file or from <c>docker run --env-file</c>.
     /// </summary>
-    public static string? ShellOnly(string path) => path.Trim() switch
+    public static string? FindShellSyntax(string path) => path.Trim() switch
     {
         ['"' or '\'', ..] or [.., '"' or '\''] => "the quotation marks",
         ['~', ..] => "'~'",
-        var text when Variable(text) is { } variable => $"'{variable}'",
+        var text when FindVariable(text) is { } variable => $"'{variable}'",
         _ => null,
     };
 
@@ -72,7 +72,7 @@ internal static class TableOptionsCheck
     /// Gets the first variable in a path, as in <c>$HOME/table</c>, <c>${HOME}/table</c> or <c>%APPDATA%\table</c>. A '$' at the end of a path segment is not
     /// a variable, because hidden Windows shares have such names.
     /// </summary>
-    private static string? Variable(string path)
+    private static string? FindVariable(string path)
     {
         foreach (var part in path.Split('/', '\\'))
         {
@@ -91,7 +91,7 @@ internal static class TableOptionsCheck
         return null;
     }
 
-    private static void CheckNumber(TableOptions table, List<string> failures)
+    private static void CheckInitialNodes(TableOptions table, List<string> failures)
     {
         Require(table.InitialNodes is >= 0 and <= Agreement.Configuration.MaxBootstrapNodes, failures, string.Create(
             CultureInfo.InvariantCulture,
@@ -121,7 +121,7 @@ internal static class TableOptionsCheck
     private static void CheckSeeds(IList<string> seeds, bool isLoopback, List<string> failures)
     {
         Require(isLoopback || seeds.Count > 0, failures,
-            $"{nameof(GossipOptions.Seeds)} is empty, so no option determines the nodes that create the cluster's table: name the other nodes' addresses in {nameof(GossipOptions.Seeds)}; or {UseNumber}; "
+            $"{nameof(GossipOptions.Seeds)} is empty, so no option determines the nodes that create the cluster's table: name the other nodes' addresses in {nameof(GossipOptions.Seeds)}; or {InitialNodesAdvice}; "
             + $"or set {Founding} = {nameof(TableFounding.Single)} on exactly one node, or {nameof(TableFounding.Never)} if a table already exists.");
         Require(seeds.Count <= Agreement.Configuration.MaxBootstrapNodes, failures, string.Create(
             CultureInfo.InvariantCulture,
@@ -136,12 +136,12 @@ internal static class TableOptionsCheck
 
             if (address is { Web: not null, HasSocket: true } or { IsService: true })
             {
-                failures.Add($"{nameof(GossipOptions.Seeds)} contains '{seed}', but each node that creates the cluster's table needs one address, the same on every node: write only its ip:port or its URL, or {UseNumber}.");
+                failures.Add($"{nameof(GossipOptions.Seeds)} contains '{seed}', but each node that creates the cluster's table needs one address, the same on every node: write only its ip:port or its URL, or {InitialNodesAdvice}.");
                 continue;
             }
 
             Require(address.Ip is not null || address.Web is not null, failures,
-                $"{nameof(GossipOptions.Seeds)} contains the name '{seed}', which does not determine the nodes that create the cluster's table: {UseNumber}, or write the IP address.");
+                $"{nameof(GossipOptions.Seeds)} contains the name '{seed}', which does not determine the nodes that create the cluster's table: {InitialNodesAdvice}, or write the IP address.");
             Require(bootstrapNodes.Add(address.ToString()), failures,
                 $"{nameof(GossipOptions.Seeds)} contains '{seed}' twice, but each node that creates the table must occur once: remove one copy on every node.");
         }

@@ -66,7 +66,7 @@ internal interface IPumpOwner
     }
 
     /// <summary>Handles a packet whose sender is not the node that authenticated on the connection. Not called on the pump.</summary>
-    void OnImpostor(NodeId speaker, NodeId claimed, ITransportConnection connection)
+    void OnImpostor(NodeId authenticated, NodeId claimed, ITransportConnection connection)
     {
         // Optional: it only logs.
     }

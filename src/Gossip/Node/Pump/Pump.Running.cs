@@ -29,10 +29,10 @@ internal sealed partial class Pump
             return;
         }
 
-        Interlocked.Exchange(ref _taken, 0);
+        Interlocked.Exchange(ref _isRunning, 0);
         if (_stopping || _queue.Reader.TryPeek(out _))
         {
-            Wake(here: false);
+            Wake(inline: false);
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed partial class Pump
         for (var i = 0; i < BatchSize && _outbox.Size < FlushBytes && _queue.Reader.TryRead(out var item); i++)
         {
             Handle(item);
-            item.Return();
+            item.ReturnBuffer();
         }
 
         Flush();
@@ -59,7 +59,7 @@ internal sealed partial class Pump
         while (_queue.Reader.TryRead(out var item))
         {
             item.Call?.Fail(new GossipStateException("The call", GossipNodeState.Stopped));
-            item.Return();
+            item.ReturnBuffer();
         }
     }
 
@@ -150,6 +150,6 @@ internal sealed partial class Pump
     private void OnTimer()
     {
         _queue.Writer.TryWrite(new PumpItem(PumpItemKind.Wake));
-        Wake(here: true);
+        Wake(inline: true);
     }
 }

@@ -43,14 +43,14 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     private readonly Channel<PumpItem> _queue;
     private readonly SemaphoreSlim _frameSlots = new(FrameSlots, FrameSlots);
     private readonly SemaphoreSlim _largeFrameSlots = new(LargeFrameSlots, LargeFrameSlots);
-    private readonly int _usualFrame;
-    private readonly int _maxFrame;
+    private readonly int _largeFrameThreshold;
+    private readonly int _maxFrameSize;
     private readonly PumpTimer _timer;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PumpCall> _calls = [];
     private GossipEngine _engine;
     private bool _started;
-    private int _taken = 1; // 1 while a thread runs the pump, and also before the start and after the end
+    private int _isRunning = 1; // 1 while a thread runs the pump, and also before the start and after the end
     private volatile bool _stopping;
     private long _datagramsDropped;
 
@@ -61,8 +61,8 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         _owner = owner;
         Clock = new PumpClock(time);
         _engine = new GossipEngine(engineOptions, _outbox);
-        _usualFrame = PacketComposer.MaxFrameSize(engineOptions);
-        _maxFrame = PacketComposer.MaxReceivedFrameSize(engineOptions);
+        _largeFrameThreshold = PacketComposer.MaxFrameSize(engineOptions);
+        _maxFrameSize = PacketComposer.MaxReceivedFrameSize(engineOptions);
         _queue = Channel.CreateBounded<PumpItem>(new BoundedChannelOptions(QueueCapacity) { SingleReader = true });
         _timer = new PumpTimer(time, Clock, OnTimer);
     }
@@ -70,7 +70,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     public long DatagramsDropped => Interlocked.Read(ref _datagramsDropped);
 
     /// <summary>Whether the pump is running, or is scheduled to run.</summary>
-    public bool IsBusy => Volatile.Read(ref _taken) != 0 && !_stopping;
+    public bool IsBusy => Volatile.Read(ref _isRunning) != 0 && !_stopping;
 
     /// <summary>The number of waiting packets and commands.</summary>
     public int QueueLength => _queue.Reader.Count;
@@ -88,8 +88,8 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     public void Start()
     {
         _started = true;
-        Volatile.Write(ref _taken, 0);
-        Wake(here: false);
+        Volatile.Write(ref _isRunning, 0);
+        Wake(inline: false);
         _transport.Start(this);
     }
 
@@ -106,24 +106,24 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
             throw new GossipStateException("The call", GossipNodeState.Stopped);
         }
 
-        Wake(here: false);
+        Wake(inline: false);
         return await call.Result.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Replaces the engine when the node gets a new generation. Called on the pump.</summary>
-    public GossipEngine Replace(Func<GossipEngine, Outbox, GossipEngine> successor) => _engine = successor(_engine, _outbox);
+    public GossipEngine ReplaceEngine(Func<GossipEngine, Outbox, GossipEngine> createEngine) => _engine = createEngine(_engine, _outbox);
 
-    public TimeSpan ReceiveTimeout(TimeSpan longest) => _timer.ReaderWaits(longest);
+    public TimeSpan GetReceiveTimeout(TimeSpan longest) => _timer.BeginReaderWait(longest);
 
-    public void OnQuiet()
+    public void OnReceiveTimeout()
     {
-        _timer.ReaderWorks();
-        Wake(here: true);
+        _timer.OnReaderBusy();
+        Wake(inline: true);
     }
 
     public void OnDatagram(in NodeEndpoint from, ReadOnlySpan<byte> packet)
     {
-        _timer.ReaderWorks();
+        _timer.OnReaderBusy();
         if (!PacketHeader.TryRead(packet, out var header))
         {
             return;
@@ -135,14 +135,14 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         }
         else if (header.Kind is not (PacketKind.Agreement or PacketKind.Stream)) // these two kinds are sent on connections only
         {
-            var item = PumpItem.OfPacket(from, 0, packet);
+            var item = PumpItem.FromPacket(from, 0, packet);
             if (!_queue.Writer.TryWrite(item))
             {
-                item.Return();
+                item.ReturnBuffer();
                 Interlocked.Increment(ref _datagramsDropped);
             }
 
-            Wake(here: true);
+            Wake(inline: true);
         }
     }
 
@@ -154,10 +154,10 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
             return ValueTask.CompletedTask;
         }
 
-        if (connection.RemoteNode is { IsNone: false } speaker && speaker != header.Sender.Id)
+        if (connection.RemoteNode is { IsNone: false } authenticated && authenticated != header.Sender.Id)
         {
-            _owner.OnImpostor(speaker, header.Sender.Id, connection);
-            connection.Close(new InvalidDataException($"Node {speaker} sent a packet as node {header.Sender.Id}."));
+            _owner.OnImpostor(authenticated, header.Sender.Id, connection);
+            connection.Close(new InvalidDataException($"Node {authenticated} sent a packet as node {header.Sender.Id}."));
             return ValueTask.CompletedTask;
         }
 
@@ -180,9 +180,9 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
             return ValueTask.CompletedTask;
         }
 
-        if (packet.Length > _maxFrame)
+        if (packet.Length > _maxFrameSize)
         {
-            connection.Close(new InvalidDataException($"Received a control frame of {packet.Length} bytes. At most {_maxFrame} are allowed."));
+            connection.Close(new InvalidDataException($"Received a control frame of {packet.Length} bytes. At most {_maxFrameSize} are allowed."));
             return ValueTask.CompletedTask;
         }
 
@@ -226,7 +226,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
 
     public void OnDatagramSendFailed(in NodeEndpoint to, Exception error) => Post(new PumpItem(PumpItemKind.SendFailed) { Endpoint = to });
 
-    public void OnRoom(ITransportConnection connection) => _owner.OnRoom(connection);
+    public void OnSendSpaceAvailable(ITransportConnection connection) => _owner.OnRoom(connection);
 
     public void OnTlsRefused(in NodeEndpoint dialled, TlsRefusedException reason) => _owner.OnTlsRefused(dialled, reason);
 
@@ -235,7 +235,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     public async ValueTask DisposeAsync()
     {
         _stopping = true;
-        Wake(here: false);
+        Wake(inline: false);
         if (_started)
         {
             await _ended.Task.ConfigureAwait(false);
@@ -255,13 +255,13 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         {
             await slots.WaitAsync(cancellationToken).ConfigureAwait(false);
             hasSlot = true;
-            item = PumpItem.OfPacket(connection.Peer, connection.Id, packet.Span); // copied only once the frame has a slot, to bound memory
+            item = PumpItem.FromPacket(connection.Peer, connection.Id, packet.Span); // copied only once the frame has a slot, to bound memory
             await _queue.Writer.WriteAsync(item, cancellationToken).ConfigureAwait(false);
-            Wake(here: false);
+            Wake(inline: false);
         }
         catch (Exception e) when (e is ChannelClosedException or OperationCanceledException)
         {
-            item.Return(); // the connection or the node has ended
+            item.ReturnBuffer(); // the connection or the node has ended
             if (hasSlot)
             {
                 slots.Release();
@@ -269,26 +269,26 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         }
     }
 
-    private SemaphoreSlim SlotsFor(int frameLength) => frameLength > _usualFrame ? _largeFrameSlots : _frameSlots;
+    private SemaphoreSlim SlotsFor(int frameLength) => frameLength > _largeFrameThreshold ? _largeFrameSlots : _frameSlots;
 
     private void Post(in PumpItem item)
     {
         _queue.Writer.TryWrite(item);
-        Wake(here: false);
+        Wake(inline: false);
     }
 
     /// <summary>
     /// Starts the pump unless it is already running. No item is missed, because a running pump checks the queue once more before it goes idle.
     /// </summary>
-    /// <param name="here">Whether a batch may run inline on the calling thread. If so, the caller must not hold a lock.</param>
-    private void Wake(bool here)
+    /// <param name="inline">Whether a batch may run inline on the calling thread. If so, the caller must not hold a lock.</param>
+    private void Wake(bool inline)
     {
-        if (Interlocked.Exchange(ref _taken, 1) != 0)
+        if (Interlocked.Exchange(ref _isRunning, 1) != 0)
         {
             return;
         }
 
-        if (here)
+        if (inline)
         {
             Run();
         }

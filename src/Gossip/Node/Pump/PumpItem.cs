@@ -38,7 +38,7 @@ internal readonly record struct PumpItem(PumpItemKind Kind)
     public Exception? Error { get; init; }
 
     /// <summary>Creates an item with a copy of a packet in rented memory.</summary>
-    public static PumpItem OfPacket(in NodeEndpoint endpoint, long connectionId, ReadOnlySpan<byte> packet)
+    public static PumpItem FromPacket(in NodeEndpoint endpoint, long connectionId, ReadOnlySpan<byte> packet)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
         packet.CopyTo(buffer);
@@ -46,7 +46,7 @@ internal readonly record struct PumpItem(PumpItemKind Kind)
     }
 
     /// <summary>Returns the rented memory.</summary>
-    public void Return()
+    public void ReturnBuffer()
     {
         if (Buffer is not null)
         {

@@ -13,14 +13,14 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
     private readonly ConcurrentDictionary<long, (ITransportConnection Connection, NodeInstance Peer)> _connections = new();
 
     // The latest connection of each node. It never has more entries than _connections.
-    private readonly ConcurrentDictionary<NodeId, (ITransportConnection Connection, NodeInstance Peer)> _speakers = new();
+    private readonly ConcurrentDictionary<NodeId, (ITransportConnection Connection, NodeInstance Peer)> _latestByNode = new();
 
     /// <summary>Records the sender of a connection's first packet as the connection's peer.</summary>
     public void Add(ITransportConnection connection, NodeInstance peer)
     {
         if (_connections.TryAdd(connection.Id, (connection, peer)))
         {
-            _speakers[peer.Id] = (connection, peer);
+            _latestByNode[peer.Id] = (connection, peer);
         }
     }
 
@@ -28,14 +28,14 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
     {
         if (_connections.TryRemove(connection.Id, out var known))
         {
-            _speakers.TryRemove(new KeyValuePair<NodeId, (ITransportConnection, NodeInstance)>(known.Peer.Id, known));
+            _latestByNode.TryRemove(new KeyValuePair<NodeId, (ITransportConnection, NodeInstance)>(known.Peer.Id, known));
         }
     }
 
-    public NodeInstance? Find(NodeId id) => _speakers.TryGetValue(id, out var speaker) ? speaker.Peer : null;
+    public NodeInstance? Find(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Peer : null;
 
     public bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet) =>
-        _speakers.TryGetValue(to.Id, out var speaker) && speaker.Peer == to && speaker.Connection.TrySend(packet);
+        _latestByNode.TryGetValue(to.Id, out var latest) && latest.Peer == to && latest.Connection.TrySend(packet);
 
     public void Transmit(Outbox outbox)
     {

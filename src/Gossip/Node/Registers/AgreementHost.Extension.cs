@@ -7,7 +7,7 @@ namespace Gossip.Node;
 /// <content>Lets an <see cref="IRegisterExtension"/> run on the processing loop (the pump) of a register, which is a value replicated by consensus.</content>
 internal sealed partial class AgreementHost
 {
-    private readonly Dictionary<long, Action<ClientResult>> _asked = [];
+    private readonly Dictionary<long, Action<ClientResult>> _changeCallbacks = [];
     private readonly IRegisterExtension? _extension;
 
     /// <summary>The clock of the pump.</summary>
@@ -17,12 +17,12 @@ internal sealed partial class AgreementHost
     public Task Ended => _pump.Ended;
 
     /// <summary>Runs an action on the pump.</summary>
-    public void Post(Action action) => _pump.Post((_, _) => action(), here: true);
+    public void Post(Action action) => _pump.Post((_, _) => action(), runInline: true);
 
-    /// <summary>Requests a change to the register. Must be called on the pump, which later calls <paramref name="then"/> with the result.</summary>
-    public void Change(ReadOnlyMemory<byte> body, long deadline, Action<ClientResult> then)
+    /// <summary>Requests a change to the register. Must be called on the pump, which later calls <paramref name="onResult"/> with the result.</summary>
+    public void RequestChange(ReadOnlyMemory<byte> body, long deadline, Action<ClientResult> onResult)
     {
-        _asked.Add(++_lastTicket, then);
+        _changeCallbacks.Add(++_lastTicket, onResult);
         _engine.Change(_pump.Now, _lastTicket, body, deadline);
     }
 
@@ -48,7 +48,7 @@ internal interface IRegisterExtension
     void OnBatch();
 
     /// <summary>Whether to accept this change when another node requests it.</summary>
-    bool Admits(ReadOnlySpan<byte> change);
+    bool AcceptsChange(ReadOnlySpan<byte> change);
 
     /// <summary>Called when an event from the coordinator arrives.</summary>
     void OnEvent(ReadOnlySpan<byte> body);

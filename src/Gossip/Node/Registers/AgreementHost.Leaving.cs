@@ -15,14 +15,14 @@ internal sealed partial class AgreementHost
         _pump.Post((engine, now) =>
         {
             _mayStop = mayStop;
-            engine.Leave(now);
+            engine.BeginShutdown(now);
         });
         try
         {
             await WaitAsync(mayStop.Task, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // If the wait was cancelled, the node leaves anyway. Warn only if the register still needs its vote.
-            if (!mayStop.Task.IsCompleted && await AskAsync(static (engine, _) => engine.IsVoter && !engine.MayStop, CancellationToken.None).ConfigureAwait(false))
+            if (!mayStop.Task.IsCompleted && await InvokeAsync(static (engine, _) => engine.IsVoter && !engine.MayStop, CancellationToken.None).ConfigureAwait(false))
             {
                 AgreementLog.VoteNotGivenAway(_logger, _role.Name);
             }
@@ -34,5 +34,5 @@ internal sealed partial class AgreementHost
     }
 
     /// <summary>Resumes taking part in the register after the node has rejoined the cluster.</summary>
-    public void Return() => _pump.Post(static (engine, now) => engine.Return(now));
+    public void Rejoin() => _pump.Post(static (engine, now) => engine.CancelShutdown(now));
 }

@@ -5,7 +5,7 @@ namespace Gossip.Node;
 /// <content>Provides the state and measurements of the register (the table or the lock store) for the metrics.</content>
 internal sealed partial class AgreementHost
 {
-    private TableStatus? _observed;
+    private TableStatus? _lastStatus;
     private bool _wasLeading;
     private long _elections;
 
@@ -19,14 +19,14 @@ internal sealed partial class AgreementHost
     /// Requests a fresh status of the register, and returns the latest one without waiting. If the engine is busy, the result is the status from an
     /// earlier call, or null if there is none.
     /// </summary>
-    public TableStatus? Observe()
+    public TableStatus? PollStatus()
     {
-        _pump.Post((engine, now) => Volatile.Write(ref _observed, TableStatusReport.Of(engine, _setup, _views.Current, now)), here: true);
-        return Volatile.Read(ref _observed);
+        _pump.Post((engine, now) => Volatile.Write(ref _lastStatus, TableStatusReport.Create(engine, _setup, _views.Current, now)), runInline: true);
+        return Volatile.Read(ref _lastStatus);
     }
 
     private ValueTask<ClientResult> CallAsync(bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken) =>
-        Instruments is { IsWatched: true } instruments
+        Instruments is { IsEnabled: true } instruments
             ? CallMeasuredAsync(instruments, isChange, begin, timeout, cancellationToken)
             : CallCoreAsync(isChange, begin, timeout, cancellationToken);
 

@@ -9,20 +9,20 @@ namespace Gossip.Node;
 internal sealed partial class AgreementHost
 {
     private readonly Dictionary<long, TaskCompletionSource<RegisterSurvey>> _surveys = [];
-    private TaskCompletionSource<TableSuccession> _succeeded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource<TableSuccession> _nextSuccession = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Lineage _lineage;
 
     /// <summary>
-    /// Asks the members for their copies of the register. If <paramref name="recovers"/> is true, this node then creates a successor from the latest copy.
+    /// Asks the members for their copies of the register. If <paramref name="recover"/> is true, this node then creates a successor from the latest copy.
     /// </summary>
-    public async Task<RegisterSurvey> SurveyAsync(bool recovers, CancellationToken cancellationToken)
+    public async Task<RegisterSurvey> SurveyAsync(bool recover, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var asked = new TaskCompletionSource<RegisterSurvey>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var completion = new TaskCompletionSource<RegisterSurvey>(TaskCreationOptions.RunContinuationsAsynchronously);
         _pump.Post((engine, now) =>
         {
-            _surveys.Add(++_lastTicket, asked);
-            if (recovers)
+            _surveys.Add(++_lastTicket, completion);
+            if (recover)
             {
                 engine.Recover(now, _lastTicket);
             }
@@ -31,31 +31,31 @@ internal sealed partial class AgreementHost
                 engine.Survey(now, _lastTicket);
             }
         });
-        var survey = await WaitAsync(asked.Task, cancellationToken).ConfigureAwait(false);
+        var survey = await WaitAsync(completion.Task, cancellationToken).ConfigureAwait(false);
         return survey.Refusal is null ? survey : throw new TableRecoveryException(survey.Refusal);
     }
 
     /// <summary>Completes when a successor replaces this node's register.</summary>
-    public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken) => WaitAsync(Volatile.Read(ref _succeeded).Task, cancellationToken);
+    public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken) => WaitAsync(Volatile.Read(ref _nextSuccession).Task, cancellationToken);
 
-    private void ConcludeSuccession(AgreementOutbox outbox)
+    private void CompleteSuccessionWaiters(AgreementOutbox outbox)
     {
         foreach (var survey in outbox.Surveys)
         {
-            if (_surveys.Remove(survey.Ticket, out var asked))
+            if (_surveys.Remove(survey.Ticket, out var completion))
             {
-                asked.TrySetResult(survey);
+                completion.TrySetResult(survey);
             }
         }
 
-        var (before, now) = (_lineage, _engine.Lineage);
-        if (now.Incarnation != before.Incarnation)
+        var (before, current) = (_lineage, _engine.Lineage);
+        if (current.Incarnation != before.Incarnation)
         {
-            _lineage = now;
+            _lineage = current;
             if (!before.IsNone)
             {
-                var waited = Interlocked.Exchange(ref _succeeded, new TaskCompletionSource<TableSuccession>(TaskCreationOptions.RunContinuationsAsynchronously));
-                waited.TrySetResult(new TableSuccession(before.Incarnation, now.Incarnation, now.Ordinal));
+                var pending = Interlocked.Exchange(ref _nextSuccession, new TaskCompletionSource<TableSuccession>(TaskCreationOptions.RunContinuationsAsynchronously));
+                pending.TrySetResult(new TableSuccession(before.Incarnation, current.Incarnation, current.Ordinal));
             }
         }
     }

@@ -23,7 +23,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     private readonly PeerDirectory _directory;
     private readonly Dictionary<long, PendingCall> _calls = [];
     private readonly Dictionary<long, TurnHandle> _turns = [];
-    private readonly HashSet<NodeId> _contacted = [];
+    private readonly HashSet<NodeId> _nodesToFlush = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly ILogger _logger;
     private readonly ViewFeed _views;
@@ -36,9 +36,9 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         (_role, _setup, _links, _views, _logger, _extension) = (role, setup, links, views, logger, extension);
         _directory = new PeerDirectory(role.Facts);
         _engine = new AgreementEngine(setup, Acceptor.Restore(setup.Acceptor, store.Recovered), _outbox);
-        _writer = new StoreWriter(store, OnStore, time);
+        _writer = new StoreWriter(store, OnStoreConditionChanged, time);
         _publisher = new NoticePublisher(role.Facts, facts, error => AgreementLog.NoticeRefused(logger, role.Name, error), time, _stop.Token);
-        _pump = new AgreementPump(_engine, _outbox, Execute, OnPumpFailed, time);
+        _pump = new AgreementPump(_engine, _outbox, ProcessOutbox, OnPumpFailed, time);
     }
 
     /// <summary>The setup of the engine.</summary>
@@ -54,11 +54,11 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     public void Start()
     {
         _pump.Start();
-        OnView();
+        OnViewChanged();
     }
 
     /// <summary>Handles a changed view.</summary>
-    public void OnView()
+    public void OnViewChanged()
     {
         if (Interlocked.Exchange(ref _isViewPending, 1) == 0)
         {
@@ -105,7 +105,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
                 _turns.Add(++_lastTicket, turn);
                 engine.TakeTurn(_lastTicket, now + timeout.Ticks);
             },
-            here: true);
+            runInline: true);
         try
         {
             await WaitAsync(turn.Granted, cancellationToken).ConfigureAwait(false);
@@ -121,13 +121,13 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
 
     /// <summary>Gets the status of the register and its voters, as far as this node knows it.</summary>
     public Task<TableStatus> GetStatusAsync(CancellationToken cancellationToken) =>
-        AskAsync((engine, now) => TableStatusReport.Of(engine, _setup, _views.Current, now), cancellationToken);
+        InvokeAsync((engine, now) => TableStatusReport.Create(engine, _setup, _views.Current, now), cancellationToken);
 
     /// <summary>Runs a function on the pump and returns its result.</summary>
-    public async Task<T> AskAsync<T>(Func<AgreementEngine, long, T> ask, CancellationToken cancellationToken)
+    public async Task<T> InvokeAsync<T>(Func<AgreementEngine, long, T> func, CancellationToken cancellationToken)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _pump.Post((engine, now) => answer.TrySetResult(ask(engine, now)));
+        _pump.Post((engine, now) => answer.TrySetResult(func(engine, now)));
         return await WaitAsync(answer.Task, cancellationToken).ConfigureAwait(false);
     }
 
@@ -148,7 +148,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             await Task.WhenAny(task, _pump.Ended).WaitAsync(cancellationToken).ConfigureAwait(false);
             if (!task.IsCompleted)
             {
-                throw Stopped();
+                throw CreateStoppedException();
             }
         }
 
@@ -174,7 +174,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             case { Body: AcceptorReply reply }:
                 engine.OnReply(now, from, reply);
                 break;
-            case { Body: Proposal proposal } when _extension?.Admits(proposal.Change.Body.Span) != false:
+            case { Body: Proposal proposal } when _extension?.AcceptsChange(proposal.Change.Body.Span) != false:
                 engine.OnProposal(now, proposal);
                 break;
             case { Body: ProposalAnswer answer }:
@@ -183,9 +183,9 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             case { Body: TurnMessage turn }:
                 engine.OnTurn(now, from, turn);
                 break;
-            case { Body: RegisterEvent happened } when engine.Configuration?.HasVoterOn(from) == true || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
+            case { Body: RegisterEvent registerEvent } when engine.Configuration?.HasVoterOn(from) == true || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
                 // The sender need not be a known voter. The coordinator may be leaving, or this node may not know yet that the sender is a voter.
-                _extension?.OnEvent(happened.Body.Span);
+                _extension?.OnEvent(registerEvent.Body.Span);
                 break;
         }
     }
@@ -201,16 +201,16 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
                 call.Begin();
                 begin(engine, now, _lastTicket);
             },
-            here: true);
+            runInline: true);
         var result = await call.WaitAsync(_pump.Ended, cancellationToken).ConfigureAwait(false);
         return result.Status switch
         {
             ClientStatus.Done => result,
-            ClientStatus.Stopped => throw Stopped(),
-            ClientStatus.Abandoned => throw _role.Unavailable(
+            ClientStatus.Stopped => throw CreateStoppedException(),
+            ClientStatus.Abandoned => throw _role.CreateUnavailableException(
                 "The node stopped before the result of the change arrived. The change may still happen. To find out, read on another node.", true),
-            _ when call.Supersession is { } supersession => throw _role.Superseded(supersession),
-            _ => throw _role.Unavailable(
+            _ when call.SupersedingTableDescription is { } supersession => throw _role.CreateSupersededException(supersession),
+            _ => throw _role.CreateUnavailableException(
                 $"The {_role.Name} was not available within {timeout}. {call.Diagnosis}" + (result.Status == ClientStatus.Unknown ? " The change may still happen. Read again to find out." : ""),
                 result.Status == ClientStatus.Unknown),
         };
@@ -222,16 +222,16 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         AgreementLog.PumpFailed(_logger, _role.Name, error);
     }
 
-    private void OnStore(StoreCondition store)
+    private void OnStoreConditionChanged(StoreCondition condition)
     {
-        if (store.Error is not { } error)
+        if (condition.Error is not { } error)
         {
             AgreementLog.StoreRecovered(_logger);
             _pump.Post(static (engine, now) => engine.OnStoreRecovered(now));
             return;
         }
 
-        if (store.IsFinal)
+        if (condition.IsPermanent)
         {
             // Setting Failure makes the liveness check request a restart. It stays null if another process uses the directory, because a restart would
             // only take the directory from that process.
@@ -243,23 +243,23 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             AgreementLog.StoreFailed(_logger, _role.Name, error);
         }
 
-        _pump.Post((engine, now) => engine.OnStoreFailed(now, $"this node does not vote{(store.IsFinal ? "" : " until it can write to its store again (it keeps retrying)")}: {error.Message.TrimEnd('.')}"));
+        _pump.Post((engine, now) => engine.OnStoreFailed(now, $"this node does not vote{(condition.IsPermanent ? "" : " until it can write to its store again (it keeps retrying)")}: {error.Message.TrimEnd('.')}"));
     }
 
-    private void Execute(AgreementOutbox outbox)
+    private void ProcessOutbox(AgreementOutbox outbox)
     {
-        if (outbox.Events.Exists(static happening => happening.Kind == AgreementEventKind.StoreSuperseded))
+        if (outbox.Events.Exists(static agreementEvent => agreementEvent.Kind == AgreementEventKind.StoreSuperseded))
         {
             _writer.MarkOutdated(); // first, so that no further vote of this store is sent
         }
 
         CountElections();
         Send(outbox);
-        Conclude(outbox);
-        ConcludeSuccession(outbox);
-        foreach (var happening in outbox.Events)
+        CompleteCalls(outbox);
+        CompleteSuccessionWaiters(outbox);
+        foreach (var agreementEvent in outbox.Events)
         {
-            AgreementLog.Report(_logger, _role.Name, happening);
+            AgreementLog.Report(_logger, _role.Name, agreementEvent);
         }
 
         _publisher.SetNotice(_engine.Notice, _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height ?? -1 : -1);
@@ -282,7 +282,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             else
             {
                 _links.Send(to, request);
-                _contacted.Add(to);
+                _nodesToFlush.Add(to);
             }
         }
 
@@ -299,7 +299,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             }
             else if (_links.Send(to, proposal))
             {
-                _contacted.Add(to);
+                _nodesToFlush.Add(to);
             }
             else
             {
@@ -316,7 +316,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             else
             {
                 _links.Send(answer);
-                _contacted.Add(answer.Id.Session.Id);
+                _nodesToFlush.Add(answer.Id.Session.Id);
             }
         }
 
@@ -325,15 +325,15 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             SendTurn(to, message);
         }
 
-        foreach (var node in _contacted)
+        foreach (var node in _nodesToFlush)
         {
             _links.Flush(node);
         }
 
-        _contacted.Clear();
+        _nodesToFlush.Clear();
     }
 
-    private void Conclude(AgreementOutbox outbox)
+    private void CompleteCalls(AgreementOutbox outbox)
     {
         // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
         Volatile.Write(ref _known, _engine.Known);
@@ -341,16 +341,16 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         {
             if (_calls.Remove(result.Ticket, out var call))
             {
-                var isOpen = result.Status is ClientStatus.NotSent or ClientStatus.Unknown;
-                call.Complete(result, isOpen ? Diagnose(result) : "", isOpen ? _engine.Supersession() : null);
+                var isUnresolved = result.Status is ClientStatus.NotSent or ClientStatus.Unknown;
+                call.Complete(result, isUnresolved ? Diagnose(result) : "", isUnresolved ? _engine.DescribeSupersedingRegister() : null);
             }
-            else if (_asked.Remove(result.Ticket, out var then))
+            else if (_changeCallbacks.Remove(result.Ticket, out var onResult))
             {
-                _pump.Post((_, _) => then(result));
+                _pump.Post((_, _) => onResult(result));
             }
         }
 
-        foreach (var (ticket, number) in outbox.Granted)
+        foreach (var (ticket, number) in outbox.GrantedTurns)
         {
             if (_turns.Remove(ticket, out var turn))
             {
@@ -361,7 +361,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
 
     private string Diagnose(ClientResult result) => result.WasBusy
         ? "The voters are overloaded. Too many changes are pending (the limits are 65536 changes or 32 MiB in total, and 1024 changes per node), or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
-        : _engine.Diagnosis(_pump.Now);
+        : _engine.DescribeUnavailability(_pump.Now);
 
     private void SendTurn(NodeId to, TurnMessage message)
     {
@@ -372,7 +372,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         else
         {
             _links.Send(to, message);
-            _contacted.Add(to);
+            _nodesToFlush.Add(to);
         }
     }
 
@@ -391,7 +391,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
 
         if (gated.To == _setup.Self)
         {
-            _pump.Post((engine, now) => engine.OnReply(now, _setup.Self.Id, reply), here: true);
+            _pump.Post((engine, now) => engine.OnReply(now, _setup.Self.Id, reply), runInline: true);
         }
         else
         {
@@ -400,5 +400,5 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         }
     }
 
-    private GossipStateException Stopped() => new($"A call to the {_role.Name}", GossipNodeState.Stopped);
+    private GossipStateException CreateStoppedException() => new($"A call to the {_role.Name}", GossipNodeState.Stopped);
 }

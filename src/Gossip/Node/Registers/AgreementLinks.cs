@@ -10,10 +10,10 @@ namespace Gossip.Node;
 internal sealed record AgreementMessage(ulong Generation, object Body);
 
 /// <summary>Encodes and sends the messages of a register's agreement (consensus) protocol, and decodes received ones. Thread-safe.</summary>
-internal sealed class AgreementLinks(ITransport transport, PumpLinks connections, NodeIdentity identity, NodeInstance self, ViewFeed views, IRegisterFormat states, RegisterRole role)
+internal sealed class AgreementLinks(ITransport transport, PumpLinks connections, NodeIdentity identity, NodeInstance self, ViewFeed views, IRegisterFormat format, RegisterRole role)
 {
-    private readonly AgreementFormat _messages = new(new ValueFormat(states));
-    private readonly ProposalFormat _proposals = new(new ValueFormat(states));
+    private readonly AgreementFormat _acceptorFormat = new(new ValueFormat(format));
+    private readonly ProposalFormat _proposalFormat = new(new ValueFormat(format));
 
     /// <summary>Decodes a packet. Returns null when it is malformed, or is addressed to another generation of this node.</summary>
     public AgreementMessage? Read(ReadOnlySpan<byte> packet, NodeId from)
@@ -25,10 +25,10 @@ internal sealed class AgreementLinks(ITransport transport, PumpLinks connections
 
         return role.FromWire(kind) switch
         {
-            MessageKind.AcceptorRequest when _messages.TryRead(body, out AcceptorRequest request) => new AgreementMessage(generation, request),
-            MessageKind.AcceptorReply when generation == self.Generation && _messages.TryRead(body, out AcceptorReply reply) => new AgreementMessage(generation, reply),
+            MessageKind.AcceptorRequest when _acceptorFormat.TryRead(body, out AcceptorRequest request) => new AgreementMessage(generation, request),
+            MessageKind.AcceptorReply when generation == self.Generation && _acceptorFormat.TryRead(body, out AcceptorReply reply) => new AgreementMessage(generation, reply),
             MessageKind.Proposal when ProposalFormat.TryRead(body, out Proposal proposal) && proposal.Change.Id.Session.Id == from => new AgreementMessage(generation, proposal),
-            MessageKind.ProposalAnswer when _proposals.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self => new AgreementMessage(generation, answer),
+            MessageKind.ProposalAnswer when _proposalFormat.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self => new AgreementMessage(generation, answer),
             MessageKind.Turn when TurnFormat.TryRead(body, out var turn) => new AgreementMessage(generation, turn),
             MessageKind.Event when generation == self.Generation => new AgreementMessage(generation, new RegisterEvent(body.ToArray())),
             _ => null,
@@ -91,7 +91,7 @@ internal sealed class AgreementLinks(ITransport transport, PumpLinks connections
             return false; // the member is unknown, or the transport would throw for a frame of this size
         }
 
-        return transport.TryHoldFrame(member.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
+        return transport.TrySendFrameWithoutFlush(member.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
     }
 
     private PacketHeader Header => new(identity.Version, PacketKind.Agreement, 0, identity.ClusterHash, identity.Instance);

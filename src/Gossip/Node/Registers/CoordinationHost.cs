@@ -14,19 +14,19 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// <summary>The longest time that a leaving node waits for the release of its locks.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly LeaseTimers _counts = new();
+    private readonly LeaseTimers _leaseTimers = new();
     private readonly TableVersionFeed _versions = new();
     private readonly NodeLocks _locks;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _timeout;
-    private readonly Task _end;
+    private readonly TimeSpan _operationTimeout;
+    private readonly Task _cleanupTask;
 
-    public CoordinationHost(RegisterHosting node, AgreementSetup setup, IAcceptorStore store, TimeSpan leaseTime)
+    public CoordinationHost(RegisterHosting hosting, AgreementSetup setup, IAcceptorStore store, TimeSpan leaseTime)
     {
-        (_time, _timeout, LeaseTime) = (node.Time, node.Options.Table!.OperationTimeout, leaseTime);
-        Agreement = node.Host(RegisterRole.Coordination, setup with { Maintenance = _counts }, store, this);
-        _locks = new NodeLocks(Agreement, Encode, OnRegister, leaseTime, _timeout, _time);
-        _end = EndAsync();
+        (_time, _operationTimeout, LeaseTime) = (hosting.Time, hosting.Options.Table!.OperationTimeout, leaseTime);
+        Agreement = hosting.CreateHost(RegisterRole.Coordination, setup with { Maintenance = _leaseTimers }, store, this);
+        _locks = new NodeLocks(Agreement, Encode, ObserveVersion, leaseTime, _operationTimeout, _time);
+        _cleanupTask = CleanUpWhenEndedAsync();
         Agreement.Start();
     }
 
@@ -37,28 +37,28 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// <summary>The number of times that the node's lease was renewed.</summary>
     public long Renewals => _locks.Renewals;
 
-    public ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan patience, CancellationToken cancellationToken) =>
-        _locks.AcquireAsync(name, terms, patience, cancellationToken);
+    public ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken) =>
+        _locks.AcquireAsync(name, terms, timeout, cancellationToken);
 
     public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
-        (CoordinationState)(await Agreement.ReadAsync(_timeout, cancellationToken).ConfigureAwait(false)).State;
+        (CoordinationState)(await Agreement.ReadAsync(_operationTimeout, cancellationToken).ConfigureAwait(false)).State;
 
     public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
     {
-        var answer = await Agreement.ChangeAsync(Encode(write), _timeout, cancellationToken).ConfigureAwait(false);
+        var answer = await Agreement.ChangeAsync(Encode(write), _operationTimeout, cancellationToken).ConfigureAwait(false);
         if (!OperationFormat.TryReadResult(answer.Span, out var result))
         {
-            return new CoordinationResult(CoordinationOutcome.Unknown, 0);
+            return new CoordinationResult(CoordinationOutcome.Unsupported, 0);
         }
 
-        OnRegister(result);
+        ObserveVersion(result);
         return result;
     }
 
     /// <summary>Enumerates the states of the lock store until the node stops. The watch survives the loss of a majority and a change of coordinator.</summary>
     public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        _locks.Watch(begins: true);
+        _locks.UpdateWatchCount(isStarting: true);
         try
         {
             var seen = -1L;
@@ -73,8 +73,8 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
                 }
                 else if (await TryReadAsync(seen < 0 ? long.MaxValue : latest, cancellationToken).ConfigureAwait(false) is { } state)
                 {
-                    OnRegister(state.Version);
-                    _versions.Correct(latest, state.Version);
+                    ObserveVersion(state.Version);
+                    _versions.LowerIfUnchanged(latest, state.Version);
                     if (state.Version > seen)
                     {
                         seen = state.Version;
@@ -85,60 +85,60 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         }
         finally
         {
-            _locks.Watch(begins: false);
+            _locks.UpdateWatchCount(isStarting: false);
         }
     }
 
     /// <summary>Releases all locks before the node leaves. If no majority is available, the locks are freed when the lease expires.</summary>
     public async Task CloseAsync(CancellationToken cancellationToken)
     {
-        using var patience = new CancellationTokenSource(CloseTimeout, _time);
-        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
+        using var timeout = new CancellationTokenSource(CloseTimeout, _time);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         await _locks.CloseAsync(wait.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Resumes taking part in the lock store after the node has rejoined the cluster.</summary>
-    public void Return()
+    public void Rejoin()
     {
-        Agreement.Return();
+        Agreement.Rejoin();
         _locks.Reopen();
     }
 
     void IRegisterExtension.OnBatch()
     {
-        foreach (var (to, happened) in _counts.Events)
+        foreach (var (to, coordinationEvent) in _leaseTimers.Events)
         {
-            Agreement.SendEvent(to, happened.Encode());
+            Agreement.SendEvent(to, coordinationEvent.Encode());
         }
 
-        _counts.Events.Clear();
+        _leaseTimers.Events.Clear();
     }
 
-    bool IRegisterExtension.Admits(ReadOnlySpan<byte> change) => !OperationFormat.IsInternal(change);
+    bool IRegisterExtension.AcceptsChange(ReadOnlySpan<byte> change) => !OperationFormat.IsInternal(change);
 
     void IRegisterExtension.OnEvent(ReadOnlySpan<byte> body)
     {
-        if (CoordinationEvent.TryRead(body, out var happened))
+        if (CoordinationEvent.TryRead(body, out var coordinationEvent))
         {
-            OnRegister(happened.Version);
-            _locks.OnEvent(happened);
+            ObserveVersion(coordinationEvent.Version);
+            _locks.OnEvent(coordinationEvent);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         await Agreement.DisposeAsync().ConfigureAwait(false);
-        await _end.ConfigureAwait(false);
+        await _cleanupTask.ConfigureAwait(false);
     }
 
-    private void OnRegister(CoordinationResult result) => OnRegister(result.Version);
+    private void ObserveVersion(CoordinationResult result) => ObserveVersion(result.Version);
 
-    private void OnRegister(long version) => _versions.Learn(version);
+    private void ObserveVersion(long version) => _versions.Advance(version);
 
     /// <summary>
     /// Encodes an operation together with the current time. If the register is new, it uses that time, in microseconds, as its first version number.
     /// </summary>
-    private byte[] Encode(CoordinationChange change) => OperationFormat.Encode(change.Above((long)HybridTimestamp.ToMicros(_time.GetUtcNow())));
+    private byte[] Encode(CoordinationChange change) => OperationFormat.Encode(change.WithFloor((long)HybridTimestamp.ToMicros(_time.GetUtcNow())));
 
     /// <summary>
     /// Gets the locally known state if it has at least the given version, and otherwise reads the state from the voters. Returns null if the voters do not
@@ -162,7 +162,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     }
 
     /// <summary>Marks all locks as lost once the register's processing loop has ended, because nothing renews the lease after that.</summary>
-    private async Task EndAsync()
+    private async Task CleanUpWhenEndedAsync()
     {
         await Agreement.Ended.ConfigureAwait(false);
         _versions.Complete();

@@ -18,10 +18,10 @@ internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
 
     public CancellationToken Lost => _lost.Token;
 
-    public bool IsHeld => !_lost.IsCancellationRequested && owner.Lasts(Volatile.Read(ref _series));
+    public bool IsHeld => !_lost.IsCancellationRequested && owner.IsLeaseValid(Volatile.Read(ref _series));
 
     /// <summary>The number of the request. Accessed only on the lock store's processing loop (its pump).</summary>
-    public long Request { get; set; }
+    public long RequestId { get; set; }
 
     /// <summary>The outcome of the request.</summary>
     public Task<LockUpdate> Answer => _answer.Task;
@@ -32,7 +32,7 @@ internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
     {
         if (!_lost.IsCancellationRequested)
         {
-            End();
+            MarkEnded();
             owner.Release(this, next);
         }
 
@@ -45,11 +45,11 @@ internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
         if (update.Kind == LockUpdateKind.Granted)
         {
             Volatile.Write(ref _token, update.Token);
-            Volatile.Write(ref _series, owner.Term?.Series ?? -1);
+            Volatile.Write(ref _series, owner.Lease?.LeaseEpoch ?? -1);
         }
         else
         {
-            End();
+            MarkEnded();
         }
 
         _answer.TrySetResult(update);
@@ -59,5 +59,5 @@ internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
     public void Fail(Exception error) => _answer.TrySetException(error);
 
     /// <summary>Marks the lock as lost or released. Users' cancellation callbacks run on other threads, so they cannot block the caller.</summary>
-    public void End() => _ = _lost.CancelAsync();
+    public void MarkEnded() => _ = _lost.CancelAsync();
 }

@@ -19,7 +19,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     private const string DirectoryName = "coordination";
 
     /// <summary>The name of a marker file next to the register's directory. If the directory is deleted, the marker still shows that it once existed.</summary>
-    private const string MarkName = "coordination.created";
+    private const string MarkerFileName = "coordination.created";
 
     /// <summary>The pause between two searches for the register.</summary>
     private static readonly TimeSpan SearchPause = TimeSpan.FromSeconds(5);
@@ -27,25 +27,25 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>The pause after which a lock request without a timeout tries again to create the register.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    private readonly RegisterHosting _node;
+    private readonly RegisterHosting _hosting;
     private readonly NodeTable _table;
     private readonly SeededRandom _random;
     private readonly CoordinationFormat _format;
-    private readonly SemaphoreSlim _opening = new(1, 1);
+    private readonly SemaphoreSlim _openLock = new(1, 1);
     private readonly string? _directory;
     private Task _search = Task.CompletedTask;
     private Task _rowKeeper = Task.CompletedTask;
     private int _isSearching;
     private CoordinationHost? _host;
 
-    /// <param name="node">The node's shared services, such as its options, clock and transport.</param>
+    /// <param name="hosting">The node's shared services, such as its options, clock and transport.</param>
     /// <param name="table">The table, whose hidden row identifies the register and its first voters.</param>
     /// <param name="random">The random source for identities. No other part of the node uses it.</param>
-    public NodeCoordination(RegisterHosting node, NodeTable table, SeededRandom random)
+    public NodeCoordination(RegisterHosting hosting, NodeTable table, SeededRandom random)
     {
-        (_node, _table, _random) = (node, table, random);
+        (_hosting, _table, _random) = (hosting, table, random);
         _format = new CoordinationFormat(LeaseTime);
-        _directory = node.Options is { Client: false, Table.DataDirectory: { } path } ? Path.GetFullPath(path) : null;
+        _directory = hosting.Options is { Client: false, Table.DataDirectory: { } path } ? Path.GetFullPath(path) : null;
     }
 
     public TimeSpan LeaseTime => CoordinationLimits.DefaultLeaseTime;
@@ -53,27 +53,27 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
     public CoordinationHost? Host => Volatile.Read(ref _host);
 
-    private string Store => Path.Combine(_directory!, DirectoryName);
+    private string StorePath => Path.Combine(_directory!, DirectoryName);
 
     /// <summary>Looks for the register if the node took part in it before a restart.</summary>
     public void Start()
     {
-        if (_directory is not null && Directory.Exists(Store))
+        if (_directory is not null && Directory.Exists(StorePath))
         {
-            Search();
+            StartSearch();
         }
     }
 
     /// <summary>Handles a changed view.</summary>
-    public void OnView(ClusterView view)
+    public void OnViewChanged(ClusterView view)
     {
         if (Host is { } host)
         {
-            host.Agreement.OnView();
+            host.Agreement.OnViewChanged();
         }
         else if (view.Members.Any(static member => member.SystemFacts.ContainsKey(RegisterRole.Coordination.Facts.Notice)))
         {
-            Search();
+            StartSearch();
         }
     }
 
@@ -89,38 +89,38 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         }
         else
         {
-            Search();
+            StartSearch();
         }
     }
 
     public void OnUnreachable(in NodeEndpoint peer) => Host?.Agreement.OnUnreachable(peer);
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan patience, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                return await (await UseAsync(cancellationToken).ConfigureAwait(false)).AcquireAsync(name, terms, patience, cancellationToken).ConfigureAwait(false);
+                return await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false);
             }
-            catch (CoordinationUnavailableException) when (patience == Timeout.InfiniteTimeSpan && Host is null)
+            catch (CoordinationUnavailableException) when (timeout == Timeout.InfiniteTimeSpan && Host is null)
             {
-                await Task.Delay(RetryPause, _node.Time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(RetryPause, _hosting.Time, cancellationToken).ConfigureAwait(false);
             }
         }
     }
 
     public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
-        await TryUseAsync(creates: false, cancellationToken).ConfigureAwait(false) is { } host
+        await GetHostAsync(createIfMissing: false, cancellationToken).ConfigureAwait(false) is { } host
             ? await host.ReadAsync(cancellationToken).ConfigureAwait(false)
             : CoordinationState.Empty; // a read, such as a dashboard's, does not create the register
 
     public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken) =>
-        await (await UseAsync(cancellationToken).ConfigureAwait(false)).WriteAsync(write, cancellationToken).ConfigureAwait(false);
+        await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).WriteAsync(write, cancellationToken).ConfigureAwait(false);
 
     public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var host = await UseAsync(cancellationToken).ConfigureAwait(false);
+        var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
         await foreach (var state in host.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
             yield return state;
@@ -130,7 +130,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _opening.WaitAsync().ConfigureAwait(false); // waits for a running OpenAsync, which is cancelled when the node stops
+        await _openLock.WaitAsync().ConfigureAwait(false); // waits for a running OpenAsync, which is cancelled when the node stops
         if (Host is { } host)
         {
             await _rowKeeper.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -139,10 +139,10 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     }
 
     /// <summary>Gets the register's host on this node, and creates the register if it does not exist.</summary>
-    private async ValueTask<CoordinationHost> UseAsync(CancellationToken cancellationToken) => (await TryUseAsync(creates: true, cancellationToken).ConfigureAwait(false))!;
+    private async ValueTask<CoordinationHost> GetOrCreateHostAsync(CancellationToken cancellationToken) => (await GetHostAsync(createIfMissing: true, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>Gets the register's host on this node. Returns null if the register does not exist and <paramref name="creates"/> is false.</summary>
-    private async ValueTask<CoordinationHost?> TryUseAsync(bool creates, CancellationToken cancellationToken)
+    /// <summary>Gets the register's host on this node. Returns null if the register does not exist and <paramref name="createIfMissing"/> is false.</summary>
+    private async ValueTask<CoordinationHost?> GetHostAsync(bool createIfMissing, CancellationToken cancellationToken)
     {
         if (Host is { } host)
         {
@@ -151,9 +151,9 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
 
         try
         {
-            return await OpenAsync(creates, cancellationToken).ConfigureAwait(false);
+            return await OpenAsync(createIfMissing, cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (_node.Stopped.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (_hosting.Stopped.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             throw new GossipStateException($"A call to the {RegisterRole.Coordination.Name}", GossipNodeState.Stopped);
         }
@@ -166,7 +166,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>
     /// Looks for the register in the background. Only nodes that may vote do so, because other nodes need the register only for their own calls.
     /// </summary>
-    private void Search()
+    private void StartSearch()
     {
         if (_table.Agreement.Setup.OffersVote && Interlocked.Exchange(ref _isSearching, 1) == 0)
         {
@@ -178,21 +178,21 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     {
         try
         {
-            await OpenAsync(creates: false, _node.Stopped).ConfigureAwait(false);
+            await OpenAsync(createIfMissing: false, _hosting.Stopped).ConfigureAwait(false);
         }
         catch (GossipException e)
         {
-            AgreementLog.CoordinationNotOpened(_node.Logger, e);
+            AgreementLog.CoordinationNotOpened(_hosting.Logger, e);
         }
 
-        await Task.Delay(SearchPause, _node.Time, _node.Stopped).ConfigureAwait(false);
+        await Task.Delay(SearchPause, _hosting.Time, _hosting.Stopped).ConfigureAwait(false);
         Volatile.Write(ref _isSearching, 0);
     }
 
-    private async Task<CoordinationHost?> OpenAsync(bool creates, CancellationToken cancellationToken)
+    private async Task<CoordinationHost?> OpenAsync(bool createIfMissing, CancellationToken cancellationToken)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _node.Stopped);
-        await _opening.WaitAsync(end.Token).ConfigureAwait(false);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _hosting.Stopped);
+        await _openLock.WaitAsync(linkedCts.Token).ConfigureAwait(false);
         try
         {
             if (Host is { } opened)
@@ -200,8 +200,8 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
                 return opened;
             }
 
-            var origin = FindAnnounced();
-            var store = origin is null && _directory is not null && Directory.Exists(Store) ? await OpenStoreAsync(end.Token).ConfigureAwait(false) : null;
+            var origin = FindAnnouncedOrigin();
+            var store = origin is null && _directory is not null && Directory.Exists(StorePath) ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false) : null;
             if (store is { Recovered.Count: 0 })
             {
                 await store.DisposeAsync().ConfigureAwait(false);
@@ -210,31 +210,31 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
 
             if (store is null)
             {
-                origin ??= await FindAsync(creates, end.Token).ConfigureAwait(false);
+                origin ??= await FindOriginAsync(createIfMissing, linkedCts.Token).ConfigureAwait(false);
                 if (origin is null)
                 {
                     return null;
                 }
 
-                store = await OpenStoreAsync(end.Token).ConfigureAwait(false);
+                store = await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false);
             }
 
-            var table = _table.Agreement.Setup;
-            var setup = _node.Describe(store, _format, table.Bootstrap, _random.NextUInt64()) with
+            var tableSetup = _table.Agreement.Setup;
+            var setup = _hosting.CreateSetup(store, _format, tableSetup.Bootstrap, _random.NextUInt64()) with
             {
-                Cluster = table.Cluster + "\0coordination",
+                Cluster = tableSetup.Cluster + "\0coordination",
                 Name = RegisterRole.Coordination.Name,
-                Recovery = nameof(GossipNode.CoordinationRecovery),
+                RecoveryPropertyName = nameof(GossipNode.CoordinationRecovery),
                 Origin = origin,
             };
-            var host = new CoordinationHost(_node, setup, store, LeaseTime);
+            var host = new CoordinationHost(_hosting, setup, store, LeaseTime);
             Volatile.Write(ref _host, host);
-            _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node.Time, _node.Stopped), CancellationToken.None);
+            _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _hosting.Time, _hosting.Stopped), CancellationToken.None);
             return host;
         }
         finally
         {
-            _opening.Release();
+            _openLock.Release();
         }
     }
 
@@ -245,19 +245,19 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// </summary>
     private async Task<IAcceptorStore> OpenStoreAsync(CancellationToken cancellationToken)
     {
-        var first = _table.Agreement.Setup.Acceptor.Store;
+        var tableStoreId = _table.Agreement.Setup.Acceptor.Store;
         if (_directory is null)
         {
-            return new MemoryStore(first);
+            return new MemoryStore(tableStoreId);
         }
 
-        var isFirst = !File.Exists(Path.Combine(_directory, MarkName));
-        var store = await _node.OpenStoreAsync(RegisterRole.Coordination.Name, Store, isFirst ? first : _random.NextGuid(), _random.NextGuid(), _format, cancellationToken).ConfigureAwait(false);
+        var isFirst = !File.Exists(Path.Combine(_directory, MarkerFileName));
+        var store = await _hosting.OpenStoreAsync(RegisterRole.Coordination.Name, StorePath, isFirst ? tableStoreId : _random.NextGuid(), _random.NextGuid(), _format, cancellationToken).ConfigureAwait(false);
         if (isFirst)
         {
             try
             {
-                StoreDirectory.Mark(_directory, MarkName);
+                StoreDirectory.CreateMarkerFile(_directory, MarkerFileName);
             }
             catch
             {
@@ -270,23 +270,23 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     }
 
     /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
-    private RegisterOrigin? FindAnnounced() => new PeerDirectory(RegisterRole.Coordination.Facts).Read(_node.Views.Current)
+    private RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(RegisterRole.Coordination.Facts).Read(_hosting.Views.Current)
         .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, Lineage.IsNone: false } })
         .Select(static peer => new RegisterOrigin(peer.Notice!.Lineage, peer.Notice.Configuration!))
         .MaxBy(static origin => (origin.Lineage.Ordinal, origin.Configuration.Epoch));
 
-    /// <summary>Reads the hidden table row that identifies the register. If the row is missing and <paramref name="creates"/> is true, creates it.</summary>
-    private async Task<RegisterOrigin?> FindAsync(bool creates, CancellationToken cancellationToken)
+    /// <summary>Reads the hidden table row that identifies the register. If the row is missing and <paramref name="createIfMissing"/> is true, creates it.</summary>
+    private async Task<RegisterOrigin?> FindOriginAsync(bool createIfMissing, CancellationToken cancellationToken)
     {
-        var row = await _table.Client.ReadHiddenAsync(cancellationToken).ConfigureAwait(false);
-        if (row is null && FindAnnounced() is { } announced)
+        var row = await _table.Client.ReadHiddenRowAsync(cancellationToken).ConfigureAwait(false);
+        if (row is null && FindAnnouncedOrigin() is { } announced)
         {
             return announced; // the register exists, but a node of version 0.1.0 has just cleared the table, and with it the row
         }
 
-        if (row is null && creates)
+        if (row is null && createIfMissing)
         {
-            row = await _table.Client.AddHiddenAsync(CoordinationRow.Write(RegisterOrigin.Create(_random.NextGuid(), ChooseVoters())), cancellationToken).ConfigureAwait(false);
+            row = await _table.Client.GetOrAddHiddenRowAsync(CoordinationRow.Write(RegisterOrigin.Create(_random.NextGuid(), ChooseVoters())), cancellationToken).ConfigureAwait(false);
         }
 
         return row is not { } found ? null : CoordinationRow.Read(found.Span) ?? throw new CoordinationUnavailableException(
@@ -296,7 +296,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>Chooses the first voters among the members whose library version supports the register.</summary>
     private ImmutableArray<AcceptorId> ChooseVoters()
     {
-        var (view, self) = (_node.Views.Current, _table.Agreement.Setup);
+        var (view, self) = (_hosting.Views.Current, _table.Agreement.Setup);
         var candidates = new PeerDirectory(RegisterRole.Table.Facts).Read(view)
             .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true } && view.Find(peer.Id)!.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal))
             .Select(static peer => new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.Store), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))

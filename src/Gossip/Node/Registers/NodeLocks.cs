@@ -9,15 +9,15 @@ namespace Gossip.Node;
 /// </summary>
 internal sealed class NodeLocks : IAsyncDisposable
 {
-    private const string Call = "A lock operation";
+    private const string OperationName = "A lock operation";
 
     /// <summary>The longest due time for the timer. Timers do not support more than 49 days, but a user's timeout may be longer.</summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxDueTime = TimeSpan.FromDays(1);
 
     private readonly AgreementHost _register;
     private readonly Func<CoordinationChange, byte[]> _encode;
-    private readonly Action<CoordinationResult> _learn;
-    private readonly TimeSpan _timeout;
+    private readonly Action<CoordinationResult> _onResult;
+    private readonly TimeSpan _operationTimeout;
     private readonly LockOutbox _outbox = new();
     private readonly LockAgent _agent;
     private readonly Dictionary<long, HeldLock> _locks = [];
@@ -32,56 +32,56 @@ internal sealed class NodeLocks : IAsyncDisposable
 
     /// <param name="register">The lock store.</param>
     /// <param name="encode">Encodes an operation.</param>
-    /// <param name="learn">Called with each result, which includes the lock store's version.</param>
+    /// <param name="onResult">Called with each result, which includes the lock store's version.</param>
     /// <param name="leaseTime">The duration of the node's lease after a renewal.</param>
-    /// <param name="timeout">The timeout of a call to the register.</param>
+    /// <param name="operationTimeout">The timeout of a call to the register.</param>
     /// <param name="time">The clock.</param>
-    public NodeLocks(AgreementHost register, Func<CoordinationChange, byte[]> encode, Action<CoordinationResult> learn, TimeSpan leaseTime, TimeSpan timeout, TimeProvider time)
+    public NodeLocks(AgreementHost register, Func<CoordinationChange, byte[]> encode, Action<CoordinationResult> onResult, TimeSpan leaseTime, TimeSpan operationTimeout, TimeProvider time)
     {
-        (_register, _encode, _learn, _timeout) = (register, encode, learn, timeout);
+        (_register, _encode, _onResult, _operationTimeout) = (register, encode, onResult, operationTimeout);
         var setup = register.Setup;
         _agent = new LockAgent(setup.Self, setup.Address.ToString(), leaseTime, _outbox);
         _timer = time.CreateTimer(static locks => ((NodeLocks)locks!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The validity of the node's lease; null while it is not known to be valid.</summary>
-    public LeaseValidity? Term => _agent.Term;
+    public LeaseValidity? Lease => _agent.Validity;
 
     /// <summary>The number of times that the node's lease was renewed.</summary>
     public long Renewals => Volatile.Read(ref _renewals);
 
     /// <summary>
-    /// Whether the node's lease is valid now and still belongs to the given <see cref="LeaseValidity.Series"/>. A new series begins each time the node
+    /// Whether the node's lease is valid now and still belongs to the given <see cref="LeaseValidity.LeaseEpoch"/>. A new series begins each time the node
     /// loses its locks, so a later renewal cannot revive them.
     /// </summary>
-    public bool Lasts(int series) => _agent.Term is { } term && term.Series == series && term.Left(_register.Clock.Now) > TimeSpan.Zero;
+    public bool IsLeaseValid(int series) => _agent.Validity is { } lease && lease.LeaseEpoch == series && lease.GetRemaining(_register.Clock.Now) > TimeSpan.Zero;
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan patience, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var wanted = new HeldLock(this, name);
-        Run(() =>
+        var pending = new HeldLock(this, name);
+        Post(() =>
         {
             if (_isClosed)
             {
-                wanted.Fail(new GossipStateException(Call, GossipNodeState.Stopping));
+                pending.Fail(new GossipStateException(OperationName, GossipNodeState.Stopping));
                 return;
             }
 
             var now = _register.Clock.Now;
-            var deadline = patience == Timeout.InfiniteTimeSpan ? long.MaxValue : now.Ticks + Math.Min((patience > TimeSpan.Zero ? patience : _timeout).Ticks, long.MaxValue / 2);
-            wanted.Request = _agent.Request(now, name, terms, waits: patience != TimeSpan.Zero, deadline);
-            _locks.Add(wanted.Request, wanted);
+            var deadline = acquireTimeout == Timeout.InfiniteTimeSpan ? long.MaxValue : now.Ticks + Math.Min((acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout).Ticks, long.MaxValue / 2);
+            pending.RequestId = _agent.Request(now, name, terms, waits: acquireTimeout != TimeSpan.Zero, deadline);
+            _locks.Add(pending.RequestId, pending);
         });
         try
         {
-            var answer = await _register.WaitAsync(wanted.Answer, cancellationToken).ConfigureAwait(false);
+            var answer = await _register.WaitAsync(pending.Answer, cancellationToken).ConfigureAwait(false);
             return answer switch
             {
-                { Kind: LockUpdateKind.Granted } => wanted,
-                { Kind: LockUpdateKind.TimedOut } => await ExplainAsync(name, patience, cancellationToken).ConfigureAwait(false),
+                { Kind: LockUpdateKind.Granted } => pending,
+                { Kind: LockUpdateKind.TimedOut } => await HandleTimeoutAsync(name, acquireTimeout, cancellationToken).ConfigureAwait(false),
                 { Outcome: CoordinationOutcome.Refused } => null,
-                { Outcome: CoordinationOutcome.OtherTerms } => throw new LockTermsException(name, terms.Permits, (int)answer.Number),
+                { Outcome: CoordinationOutcome.PermitsMismatch } => throw new LockTermsException(name, terms.Permits, (int)answer.Number),
                 { Outcome: CoordinationOutcome.Full } => throw new CoordinationLimitException(
                     "The size of the lock store in bytes", answer.Number, CoordinationLimits.MaxBytes, "Delete entries of the store, or let fewer requests wait at the same time."),
                 _ => throw new CoordinationUnavailableException($"The nodes that keep the locks (the voters) do not support this kind of request for the lock '{name}'. Update all nodes to the library version that this node runs.", mayHaveHappened: false),
@@ -89,7 +89,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            await wanted.ReleaseAsync().ConfigureAwait(false);
+            await pending.ReleaseAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -97,10 +97,10 @@ internal sealed class NodeLocks : IAsyncDisposable
     public async ValueTask ConfirmAsync(HeldLock held, CancellationToken cancellationToken)
     {
         var confirmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Run(() =>
+        Post(() =>
         {
             _confirmations.Add(++_lastTicket, confirmed);
-            _agent.Confirm(_register.Clock.Now, _lastTicket, held.Request);
+            _agent.Confirm(_register.Clock.Now, _lastTicket, held.RequestId);
         });
         if (!await _register.WaitAsync(confirmed.Task, cancellationToken).ConfigureAwait(false))
         {
@@ -110,28 +110,28 @@ internal sealed class NodeLocks : IAsyncDisposable
         }
     }
 
-    public void Release(HeldLock held, NodeId next) => Run(() =>
+    public void Release(HeldLock held, NodeId next) => Post(() =>
     {
-        _locks.Remove(held.Request);
-        _agent.Release(_register.Clock.Now, held.Request, next);
+        _locks.Remove(held.RequestId);
+        _agent.Release(_register.Clock.Now, held.RequestId, next);
     });
 
     /// <summary>Counts a user's watch as started or ended. The agent watches the lock store while the count is above zero.</summary>
-    public void Watch(bool begins) => Run(() =>
+    public void UpdateWatchCount(bool isStarting) => Post(() =>
     {
-        var before = _watchers > 0;
-        _watchers += begins ? 1 : -1;
-        if (before != _watchers > 0 && !_isClosed)
+        var wasWatching = _watchers > 0;
+        _watchers += isStarting ? 1 : -1;
+        if (wasWatching != _watchers > 0 && !_isClosed)
         {
             _agent.Watch(_register.Clock.Now, _watchers > 0);
         }
     });
 
     /// <summary>Handles an event from the lock store's coordinator. Called on the pump.</summary>
-    public void OnEvent(in CoordinationEvent happened)
+    public void OnEvent(in CoordinationEvent coordinationEvent)
     {
-        _agent.OnEvent(_register.Clock.Now, happened);
-        Execute();
+        _agent.OnEvent(_register.Clock.Now, coordinationEvent);
+        ProcessOutbox();
     }
 
     /// <summary>
@@ -141,14 +141,14 @@ internal sealed class NodeLocks : IAsyncDisposable
     public async Task CloseAsync(CancellationToken cancellationToken)
     {
         var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Run(() =>
+        Post(() =>
         {
             (_isClosed, _closed) = (true, closed);
             var now = _register.Clock.Now;
             foreach (var (request, held) in _locks)
             {
-                held.End();
-                held.Fail(new GossipStateException(Call, GossipNodeState.Stopping));
+                held.MarkEnded();
+                held.Fail(new GossipStateException(OperationName, GossipNodeState.Stopping));
                 _agent.Release(now, request);
             }
 
@@ -164,7 +164,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     }
 
     /// <summary>Allows new locks after the node has joined again.</summary>
-    public void Reopen() => Run(() =>
+    public void Reopen() => Post(() =>
     {
         _isClosed = false;
         _agent.Watch(_register.Clock.Now, _watchers > 0);
@@ -175,26 +175,26 @@ internal sealed class NodeLocks : IAsyncDisposable
     {
         foreach (var held in _locks.Values)
         {
-            held.End();
+            held.MarkEnded();
         }
 
         await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
-    private void Run(Action action) => _register.Post(() =>
+    private void Post(Action action) => _register.Post(() =>
     {
         action();
-        Execute();
+        ProcessOutbox();
     });
 
-    private void OnTimer() => Run(() =>
+    private void OnTimer() => Post(() =>
     {
         _armedFor = long.MaxValue;
         _agent.OnTick(_register.Clock.Now);
     });
 
     /// <summary>Processes the agent's outbox. Lock updates come first, so that users learn of a lost lock before another node can acquire it.</summary>
-    private void Execute()
+    private void ProcessOutbox()
     {
         foreach (var update in _outbox.Updates)
         {
@@ -214,7 +214,7 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         foreach (var (ticket, change, deadline) in _outbox.Changes)
         {
-            _register.Change(_encode(change), deadline, result => OnResult(ticket, change, result));
+            _register.RequestChange(_encode(change), deadline, result => OnResult(ticket, change, result));
         }
 
         _outbox.Clear();
@@ -226,7 +226,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         var result = answer.Status == ClientStatus.Done && OperationFormat.TryReadResult(answer.Result.Span, out var read) ? read : null;
         if (result is not null)
         {
-            _learn(result);
+            _onResult(result);
         }
 
         if (change is RenewLease && result?.Outcome == CoordinationOutcome.Done)
@@ -240,7 +240,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         }
 
         _agent.OnResult(_register.Clock.Now, ticket, result);
-        Execute();
+        ProcessOutbox();
     }
 
     private void Arm(long deadline)
@@ -248,7 +248,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         if (deadline < _armedFor)
         {
             var now = _register.Clock.Ticks;
-            _armedFor = Math.Min(deadline, now + LongestWait.Ticks);
+            _armedFor = Math.Min(deadline, now + MaxDueTime.Ticks);
             _timer.Change(TimeSpan.FromTicks(Math.Max(_armedFor - now, 0)) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
         }
     }
@@ -258,10 +258,10 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// timeout, the answer was probably just late. The result is then null (not acquired). Otherwise, the method throws a
     /// <see cref="CoordinationUnavailableException"/>.
     /// </summary>
-    private async ValueTask<IHeldLock?> ExplainAsync(string name, TimeSpan patience, CancellationToken cancellationToken)
+    private async ValueTask<IHeldLock?> HandleTimeoutAsync(string name, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
         var status = await _register.GetStatusAsync(cancellationToken).ConfigureAwait(false);
-        return status.HasQuorum && patience > TimeSpan.Zero && patience < _timeout ? null : throw new CoordinationUnavailableException(
+        return status.HasQuorum && acquireTimeout > TimeSpan.Zero && acquireTimeout < _operationTimeout ? null : throw new CoordinationUnavailableException(
             $"The lock '{name}' was not acquired, because no majority of the voters answered in time. {status.Diagnosis}", mayHaveHappened: false);
     }
 }

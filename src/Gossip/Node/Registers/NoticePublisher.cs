@@ -13,33 +13,33 @@ internal sealed class NoticePublisher : IAsyncDisposable
     /// <summary>
     /// The minimum time between two announcements. Watchers of the table need to see changes quickly, but a burst of commits must not become a burst of gossip.
     /// </summary>
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly SemaphoreSlim _due = new(0, 1);
     private readonly Lock _gate = new();
-    private readonly RegisterFacts _names;
+    private readonly RegisterFacts _keys;
     private readonly ISystemFacts _facts;
     private readonly TimeProvider _time;
-    private readonly Action<MetadataLimitException> _refused;
+    private readonly Action<MetadataLimitException> _onRefused;
     private readonly Task _run;
     private AgreementNotice? _notice;
     private long _height = -1;
 
-    /// <param name="names">The keys under which the notice and the height are announced.</param>
+    /// <param name="keys">The keys under which the notice and the height are announced.</param>
     /// <param name="facts">Announces the values.</param>
-    /// <param name="refused">Called if the node's tags and metadata leave no room for the notice.</param>
+    /// <param name="onRefused">Called if the node's tags and metadata leave no room for the notice.</param>
     /// <param name="time">The clock.</param>
     /// <param name="stopped">Ends the publisher.</param>
-    public NoticePublisher(RegisterFacts names, ISystemFacts facts, Action<MetadataLimitException> refused, TimeProvider time, CancellationToken stopped)
+    public NoticePublisher(RegisterFacts keys, ISystemFacts facts, Action<MetadataLimitException> onRefused, TimeProvider time, CancellationToken stopped)
     {
-        (_names, _facts, _refused, _time) = (names, facts, refused, time);
+        (_keys, _facts, _onRefused, _time) = (keys, facts, onRefused, time);
         _run = Task.Run(() => RunAsync(stopped), CancellationToken.None);
     }
 
     /// <summary>Sets the values to announce. A height of -1 means that there is no height to announce.</summary>
     public void SetNotice(AgreementNotice notice, long height)
     {
-        height = height < 0 ? height : height / _names.HeightStep * _names.HeightStep;
+        height = height < 0 ? height : height / _keys.HeightStep * _keys.HeightStep;
         lock (_gate)
         {
             if (notice == _notice && height <= _height)
@@ -71,8 +71,8 @@ internal sealed class NoticePublisher : IAsyncDisposable
 
     private async Task RunAsync(CancellationToken stopped)
     {
-        AgreementNotice? reported = null;
-        var toldHeight = -1L;
+        AgreementNotice? announcedNotice = null;
+        var announcedHeight = -1L;
         var isRefused = false;
         while (true)
         {
@@ -86,16 +86,16 @@ internal sealed class NoticePublisher : IAsyncDisposable
 
             try
             {
-                if (notice != reported)
+                if (notice != announcedNotice)
                 {
-                    await _facts.SetAsync(_names.Notice, notice.Encode(), stopped).ConfigureAwait(false);
-                    reported = notice;
+                    await _facts.SetAsync(_keys.Notice, notice.Encode(), stopped).ConfigureAwait(false);
+                    announcedNotice = notice;
                 }
 
-                if (height > toldHeight)
+                if (height > announcedHeight)
                 {
-                    await _facts.SetAsync(_names.Height, (ulong)height, stopped).ConfigureAwait(false);
-                    toldHeight = height;
+                    await _facts.SetAsync(_keys.Height, (ulong)height, stopped).ConfigureAwait(false);
+                    announcedHeight = height;
                 }
 
                 isRefused = false;
@@ -105,14 +105,14 @@ internal sealed class NoticePublisher : IAsyncDisposable
                 // The user's metadata leaves no room. Without its notice the node cannot take part in the agreement, so it keeps trying.
                 if (!isRefused)
                 {
-                    _refused(e);
+                    _onRefused(e);
                 }
 
                 isRefused = true;
                 ScheduleNext();
             }
 
-            await Task.Delay(Period, _time, stopped).ConfigureAwait(false);
+            await Task.Delay(MinInterval, _time, stopped).ConfigureAwait(false);
         }
     }
 }

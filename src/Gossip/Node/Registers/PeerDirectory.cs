@@ -6,7 +6,7 @@ namespace Gossip.Node;
 /// Extracts from a cluster view what the other members announce about a replicated register (the table or the lock store). Each member's
 /// <see cref="AgreementNotice"/> is decoded once and cached. Not thread-safe.
 /// </summary>
-internal sealed class PeerDirectory(RegisterFacts names)
+internal sealed class PeerDirectory(RegisterFacts keys)
 {
     private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
 
@@ -19,7 +19,7 @@ internal sealed class PeerDirectory(RegisterFacts names)
             {
                 if (!_known.TryGetValue(member.Id, out var known) || !ReferenceEquals(known.Member, member))
                 {
-                    known = (member, Describe(member, known.Member, known.Peer));
+                    known = (member, CreatePeer(member, known.Member, known.Peer));
                     _known[member.Id] = known;
                 }
 
@@ -38,16 +38,16 @@ internal sealed class PeerDirectory(RegisterFacts names)
         return peers;
     }
 
-    private AgreementPeer Describe(ClusterMember member, ClusterMember? before, AgreementPeer? peer)
+    private AgreementPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, AgreementPeer? previousPeer)
     {
-        var notice = before is not null && ReferenceEquals(before.SystemFacts, member.SystemFacts) ? peer!.Notice : Decode(member);
+        var notice = previousMember is not null && ReferenceEquals(previousMember.SystemFacts, member.SystemFacts) ? previousPeer!.Notice : Decode(member);
         var presence = member.IsPresent ? PeerPresence.Present : member.State == MemberState.Left ? PeerPresence.Left : PeerPresence.Dead;
-        var height = member.SystemFacts.TryGetValue(names.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue ? (long)version : 0;
+        var height = member.SystemFacts.TryGetValue(keys.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue ? (long)version : 0;
         return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height);
     }
 
     private AgreementNotice? Decode(ClusterMember member) =>
-        member.SystemFacts.TryGetValue(names.Notice, out MetadataValue value) && value.TryGet(out byte[]? bytes) && bytes is not null
+        member.SystemFacts.TryGetValue(keys.Notice, out MetadataValue value) && value.TryGet(out byte[]? bytes) && bytes is not null
             ? AgreementNotice.Read(bytes)
             : null;
 }

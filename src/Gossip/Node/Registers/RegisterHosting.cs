@@ -28,19 +28,19 @@ internal sealed record RegisterHosting(
     /// <summary>Opens or creates the acceptor store, in which this node keeps its votes and its copy of a register.</summary>
     /// <param name="register">The name of the register in log messages.</param>
     /// <param name="directory">The store's directory, or null to keep the store in memory.</param>
-    /// <param name="newStore">The id to assign if a new store is created.</param>
-    /// <param name="opening">A random id that records which process opened the store last. See <see cref="StoreIdentity.Opening"/>.</param>
+    /// <param name="newStoreId">The id to assign if a new store is created.</param>
+    /// <param name="openingId">A random id that records which process opened the store last. See <see cref="StoreIdentity.OpenToken"/>.</param>
     /// <param name="format">Decodes the stored values.</param>
     /// <param name="cancellationToken">Cancels the wait for another process that has the files open.</param>
-    public async Task<IAcceptorStore> OpenStoreAsync(string register, string? directory, Guid newStore, Guid opening, IRegisterFormat format, CancellationToken cancellationToken)
+    public async Task<IAcceptorStore> OpenStoreAsync(string register, string? directory, Guid newStoreId, Guid openingId, IRegisterFormat format, CancellationToken cancellationToken)
     {
         if (directory is null || Options.Client)
         {
-            return new MemoryStore(newStore);
+            return new MemoryStore(newStoreId);
         }
 
         var (path, self) = (Path.GetFullPath(directory), Identity.Instance.Id);
-        var store = await SharingViolation.OutlastAsync(() => DirectoryStore.Open(path, self, newStore, new ValueFormat(format), label: StoreOwner.Label(Options), opening: opening), Time, cancellationToken).ConfigureAwait(false);
+        var store = await SharingViolation.RetryAsync(() => DirectoryStore.Open(path, self, newStoreId, new ValueFormat(format), label: StoreOwner.CreateLabel(Options), openToken: openingId), Time, cancellationToken).ConfigureAwait(false);
         AgreementLog.StoreOpened(Logger, register, path);
         if (!store.IsSafeFromPowerLoss && register == RegisterRole.Table.Name) // warn only once: the lock store uses the same data directory
         {
@@ -54,8 +54,8 @@ internal sealed record RegisterHosting(
     /// <param name="store">The node's acceptor store for that register.</param>
     /// <param name="format">The format of the register.</param>
     /// <param name="bootstrap">The bootstrap options of the node.</param>
-    /// <param name="random">The seed for all random choices of the engine.</param>
-    public AgreementSetup Describe(IAcceptorStore store, IRegisterFormat format, BootstrapPlan bootstrap, ulong random) => new()
+    /// <param name="randomSeed">The seed for all random choices of the engine.</param>
+    public AgreementSetup CreateSetup(IAcceptorStore store, IRegisterFormat format, BootstrapPlan bootstrap, ulong randomSeed) => new()
     {
         Self = Identity.Instance,
         Acceptor = new AcceptorId(Identity.Instance.Id, store.Id),
@@ -67,14 +67,14 @@ internal sealed record RegisterHosting(
         OffersVote = Options.Table!.Votes && !Options.Client,
         IsClient = Options.Client,
         Zone = Options.Table.Zone,
-        Boots = store is DirectoryStore durable ? durable.Boots : 0,
-        RandomSeed = random,
+        OpenCount = store is DirectoryStore durable ? durable.OpenCount : 0,
+        RandomSeed = randomSeed,
 
         // Wait long enough for the members to contact this node if it has just restarted.
-        BootstrapTiming = new BootstrapTiming { Listening = ProtocolTiming.For(Options.Profile).ReconnectMin * 2 },
+        BootstrapTiming = new BootstrapTiming { VolatileStartDelay = ProtocolTiming.For(Options.Profile).ReconnectMin * 2 },
     };
 
     /// <summary>Creates the host of a register. Nothing is sent before it is started.</summary>
-    public AgreementHost Host(RegisterRole role, AgreementSetup setup, IAcceptorStore store, IRegisterExtension? extension = null) =>
+    public AgreementHost CreateHost(RegisterRole role, AgreementSetup setup, IAcceptorStore store, IRegisterExtension? extension = null) =>
         new(role, setup, store, new AgreementLinks(Transport, Pump.Links, Identity, setup.Self, Views, setup.Format, role), Facts, Views, Time, Logger, extension) { Instruments = Instruments };
 }

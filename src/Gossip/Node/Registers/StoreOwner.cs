@@ -13,34 +13,34 @@ internal static class StoreOwner
     /// <exception cref="TableStoreException">The directory belongs to another cluster or node, or cannot be read.</exception>
     public static NodeId? Find(GossipOptions options)
     {
-        if (options is not { Client: false, Table.DataDirectory: { } path } || StoreDirectory.Peek(path) is not { } kept)
+        if (options is not { Client: false, Table.DataDirectory: { } path } || StoreDirectory.PeekIdentity(path) is not { } stored)
         {
             return null;
         }
 
-        var label = Label(options);
-        if (kept.Label is { } last && (last.ClusterName, last.ServiceId) != (label.ClusterName, label.ServiceId))
+        var label = CreateLabel(options);
+        if (stored.Label is { } storedLabel && (storedLabel.ClusterName, storedLabel.ServiceId) != (label.ClusterName, label.ServiceId))
         {
-            var (option, was, now) = last.ClusterName != label.ClusterName
-                ? ($"{nameof(GossipOptions.ClusterName)} (in Orleans: ClusterId)", last.ClusterName, label.ClusterName)
-                : (nameof(GossipOptions.ServiceId), last.ServiceId, label.ServiceId);
-            was = UntrustedText.Clean(was, UntrustedText.MaxQuoted);
+            var (option, storedValue, configuredValue) = storedLabel.ClusterName != label.ClusterName
+                ? ($"{nameof(GossipOptions.ClusterName)} (in Orleans: ClusterId)", storedLabel.ClusterName, label.ClusterName)
+                : (nameof(GossipOptions.ServiceId), storedLabel.ServiceId, label.ServiceId);
+            storedValue = UntrustedText.Clean(storedValue, UntrustedText.MaxQuoted);
             throw new TableStoreException(
                 TableStoreFailure.OfAnotherCluster,
-                $"The data directory '{path}' belongs to another cluster: its {option} is '{was}', and this node's is '{now}'. Set that option to '{was}' to keep using that directory's table, or give this node an empty directory.");
+                $"The data directory '{path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. Set that option to '{storedValue}' to keep using that directory's table, or give this node an empty directory.");
         }
 
-        return options.NodeId is not { } id || IsOf(kept, id, label) ? kept.Node : throw new TableStoreException(
+        return options.NodeId is not { } id || BelongsTo(stored, id, label) ? stored.Node : throw new TableStoreException(
             TableStoreFailure.OfAnotherNode,
-            $"The data directory '{path}' belongs to node {(kept.Label is { Name: { Length: > 0 } name } ? $"'{UntrustedText.Clean(name, UntrustedText.MaxQuoted)}'" : kept.Node)}, but {nameof(GossipOptions.NodeId)} is '{id}'. If the directory was copied, give this node an empty one, "
+            $"The data directory '{path}' belongs to node {(stored.Label is { Name: { Length: > 0 } name } ? $"'{UntrustedText.Clean(name, UntrustedText.MaxQuoted)}'" : stored.Node)}, but {nameof(GossipOptions.NodeId)} is '{id}'. If the directory was copied, give this node an empty one, "
             + $"because otherwise two nodes would vote as one. If it is this node's own directory, leave {nameof(GossipOptions.NodeId)} out: the directory stores the identity.");
     }
 
     /// <summary>Gets the options that are stored in the data directory. The node id is included only if it is a name, not a UUID.</summary>
-    public static StoreLabel Label(GossipOptions options) =>
+    public static StoreLabel CreateLabel(GossipOptions options) =>
         new(options.ClusterName, options.ServiceId, options.NodeId is { } id && !NodeId.TryParse(id, null, out _) ? id : "");
 
     /// <summary>Whether the directory belongs to the node with the given id. If the id is a name, it also matches a directory that stores no name.</summary>
-    private static bool IsOf(StoreIdentity kept, string id, StoreLabel label) =>
-        label.Name.Length > 0 ? kept.Label is not { Name: { Length: > 0 } name } || name == label.Name : kept.Node == NodeId.Parse(id);
+    private static bool BelongsTo(StoreIdentity stored, string id, StoreLabel label) =>
+        label.Name.Length > 0 ? stored.Label is not { Name: { Length: > 0 } name } || name == label.Name : stored.Node == NodeId.Parse(id);
 }

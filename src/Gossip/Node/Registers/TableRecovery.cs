@@ -24,7 +24,7 @@ public sealed class TableRecovery
     /// <exception cref="TableRecoveryException">This node knows no table, or another survey is running.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public async Task<ImmutableArray<TableStoreReport>> SurveyAsync(CancellationToken cancellationToken = default) =>
-        [.. (await _host.SurveyAsync(recovers: false, cancellationToken).ConfigureAwait(false)).Told.Select(Report)];
+        [.. (await _host.SurveyAsync(recover: false, cancellationToken).ConfigureAwait(false)).Copies.Select(ToReport)];
 
     /// <summary>
     /// Creates a successor of the table on this node, from the latest data that any reachable member has. <b>First stop the nodes that cannot be
@@ -41,7 +41,7 @@ public sealed class TableRecovery
     public async Task<TableSuccession> RecoverAsync(CancellationToken cancellationToken = default)
     {
         var next = _host.NextSuccessionAsync(cancellationToken);
-        _ = await _host.SurveyAsync(recovers: true, cancellationToken).ConfigureAwait(false);
+        _ = await _host.SurveyAsync(recover: true, cancellationToken).ConfigureAwait(false);
         return await next.ConfigureAwait(false);
     }
 
@@ -54,14 +54,14 @@ public sealed class TableRecovery
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken = default) => _host.NextSuccessionAsync(cancellationToken);
 
-    private static TableStoreReport Report(RegisterCopy reported) => new(
-        reported.From.Node,
-        reported.Register.Epoch,
-        reported.Position.Revision,
-        reported.Accepted.IsNone ? "" : reported.Accepted.ToString(),
-        reported.Position.Digest.ToString(),
-        (int)Math.Min(reported.Height, int.MaxValue),
-        reported.Age);
+    private static TableStoreReport ToReport(RegisterCopy copy) => new(
+        copy.From.Node,
+        copy.Register.Epoch,
+        copy.Position.Revision,
+        copy.Accepted.IsNone ? "" : copy.Accepted.ToString(),
+        copy.Position.Digest.ToString(),
+        (int)Math.Min(copy.Height, int.MaxValue),
+        copy.Age);
 }
 
 /// <summary>One member's copy of the table.</summary>

@@ -7,10 +7,10 @@ namespace Gossip.Node;
 internal static class TableStatusReport
 {
     /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
-    public static TableStatus Of(AgreementEngine engine, AgreementSetup setup, ClusterView view, long now)
+    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, ClusterView view, long now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
-        var isAmiss = acceptors.IsEmpty || acceptors.Any(voter => engine.Diagnose(voter, now).State != TableAcceptorState.Serving);
+        var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableAcceptorState.Serving);
         return new TableStatus
         {
             Incarnation = engine.Configuration is null ? Guid.Empty : engine.Lineage.Incarnation,
@@ -19,8 +19,8 @@ internal static class TableStatusReport
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
             KnownVersion = setup.Format is TableFormat ? KnownVersion(engine, view) : null,
-            Diagnosis = isAmiss ? engine.Diagnosis(now) : "",
-            WaitsForNodes = isAmiss && WaitsForNodes(engine, setup, now),
+            Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : "",
+            IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
         };
     }
 
@@ -29,13 +29,13 @@ internal static class TableStatusReport
     {
         var peers = engine.Peers;
         return peers.Values.All(static peer => peer.IsPresent) && (engine.Configuration is { } configuration
-            ? configuration.Acceptors.All(voter => engine.Diagnose(voter, now).State == TableAcceptorState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
-            : peers.Count + 1 < setup.Bootstrap.Of && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
+            ? configuration.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
+            : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
     }
 
     private static TableAcceptor Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)
     {
-        var state = engine.Diagnose(voter, now).State;
+        var state = engine.DiagnoseVoter(voter, now).State;
         if (voter.Node == setup.Self.Id)
         {
             return new TableAcceptor(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state);

@@ -33,7 +33,7 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
     internal NodeGroup(ViewFeed views, Predicate<ClusterMember> belongs, Func<ClusterMember, TData> added, Action<ClusterMember, TData>? removed, ILogger logger)
     {
         (_belongs, _added, _removed, _logger) = (belongs, added, removed, logger);
-        Follow(views.Current); // so that the group already contains the present members
+        ApplyView(views.Current); // so that the group already contains the present members
         _watching = Task.Run(() => WatchAsync(views));
     }
 
@@ -63,7 +63,7 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
         {
             await foreach (var view in views.ReadAsync(_stop.Token).ConfigureAwait(false))
             {
-                Follow(view);
+                ApplyView(view);
             }
         }
         catch (OperationCanceledException)
@@ -71,13 +71,13 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
             // The group was disposed.
         }
 
-        foreach (var (_, left) in _members)
+        foreach (var (_, remaining) in _members)
         {
-            Remove(left);
+            Remove(remaining);
         }
     }
 
-    private void Follow(ClusterView view)
+    private void ApplyView(ClusterView view)
     {
         foreach (var (id, known) in _members)
         {

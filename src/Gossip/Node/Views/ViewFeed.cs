@@ -98,13 +98,13 @@ internal sealed class ViewFeed(ClusterView initial)
     internal static IEnumerable<ClusterChange> Compare(ClusterView? before, ClusterView after)
     {
         int i = 0, j = 0;
-        var olds = before?.Members ?? [];
-        while (i < olds.Length || j < after.Members.Length)
+        var oldMembers = before?.Members ?? [];
+        while (i < oldMembers.Length || j < after.Members.Length)
         {
-            var order = i == olds.Length ? 1 : j == after.Members.Length ? -1 : olds[i].Id.CompareTo(after.Members[j].Id);
+            var order = i == oldMembers.Length ? 1 : j == after.Members.Length ? -1 : oldMembers[i].Id.CompareTo(after.Members[j].Id);
             if (order < 0)
             {
-                yield return new ClusterChange(ClusterChangeKind.Removed, olds[i++], null, after);
+                yield return new ClusterChange(ClusterChangeKind.Removed, oldMembers[i++], null, after);
             }
             else if (order > 0)
             {
@@ -112,18 +112,18 @@ internal sealed class ViewFeed(ClusterView initial)
             }
             else
             {
-                var (old, now) = (olds[i++], after.Members[j++]);
-                if (!ReferenceEquals(old, now) && Classify(old, now) is { } kind)
+                var (old, current) = (oldMembers[i++], after.Members[j++]);
+                if (!ReferenceEquals(old, current) && Classify(old, current) is { } kind)
                 {
-                    yield return new ClusterChange(kind, old, now, after);
+                    yield return new ClusterChange(kind, old, current, after);
                 }
             }
         }
     }
 
-    private static ClusterChangeKind? Classify(ClusterMember old, ClusterMember now) =>
-        old.Instance != now.Instance ? ClusterChangeKind.Restarted
-        : old.State != now.State ? ClusterChangeKind.StateChanged
-        : !ReferenceEquals(old.Tags, now.Tags) || !ReferenceEquals(old.Metadata, now.Metadata) ? ClusterChangeKind.Updated
+    private static ClusterChangeKind? Classify(ClusterMember old, ClusterMember current) =>
+        old.Instance != current.Instance ? ClusterChangeKind.Restarted
+        : old.State != current.State ? ClusterChangeKind.StateChanged
+        : !ReferenceEquals(old.Tags, current.Tags) || !ReferenceEquals(old.Metadata, current.Metadata) ? ClusterChangeKind.Updated
         : null; // only other details changed, such as the incarnation, the address or the library's internal values
 }

@@ -85,7 +85,7 @@ public sealed record GossipAddress : IParsable<GossipAddress>
             : Host.Contains(':', StringComparison.Ordinal) ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
             : string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
         return IsService ? GossipAddressParser.ServicePrefix + first
-            : HasSocket && Web is not null ? $"{first}{GossipAddressParser.WaySeparator}{Web.Text}"
+            : HasSocket && Web is not null ? $"{first}{GossipAddressParser.AddressSeparator}{Web.Text}"
             : first;
     }
 

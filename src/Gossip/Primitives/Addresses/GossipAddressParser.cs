@@ -20,11 +20,11 @@ internal enum AddressUse
 internal static class GossipAddressParser
 {
     public const string ServicePrefix = "srv+";
-    public const char WaySeparator = '|';
+    public const char AddressSeparator = '|';
 
     private const string SchemeSeparator = "://";
-    private const string Hosts = "Write for example 10.0.0.4:11511, [2001:db8::1]:11511, node-1.example:11511";
-    private const string Others = ", srv+_gossip._tcp.example, wss://node-1.example/gossip or 10.0.0.4:11511|wss://node-1.example/gossip";
+    private const string HostExamples = "Write for example 10.0.0.4:11511, [2001:db8::1]:11511, node-1.example:11511";
+    private const string DialExamples = ", srv+_gossip._tcp.example, wss://node-1.example/gossip or 10.0.0.4:11511|wss://node-1.example/gossip";
 
     /// <summary>The length of the longest address: a host and port, a separator and a URL.</summary>
     private const int MaxLength = HostAndPort.MaxLength + 1 + WebAddress.MaxSize;
@@ -32,20 +32,20 @@ internal static class GossipAddressParser
     public static GossipAddress Parse(string text, AddressUse use)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return TryParse(text, use, out var address, out var problem) ? address : throw new GossipAddressException(Refusal(text, problem, use));
+        return TryParse(text, use, out var address, out var problem) ? address : throw new GossipAddressException(FormatError(text, problem, use));
     }
 
     /// <summary>
     /// Creates the message for an invalid address. It quotes only the start of the text, because a user may pass the content of a file by mistake.
     /// </summary>
-    public static string Refusal(string? text, string problem, AddressUse use = AddressUse.Dial) =>
-        $"'{UntrustedText.Clean(text, UntrustedText.MaxQuoted)}' is not a valid address: {UntrustedText.Clean(problem)}. {Hosts}{(use == AddressUse.Dial ? Others : "")}.";
+    public static string FormatError(string? text, string problem, AddressUse use = AddressUse.Dial) =>
+        $"'{UntrustedText.Clean(text, UntrustedText.MaxQuoted)}' is not a valid address: {UntrustedText.Clean(problem)}. {HostExamples}{(use == AddressUse.Dial ? DialExamples : "")}.";
 
     public static bool TryParse(
         string? text, AddressUse use, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
     {
         address = null;
-        text = text is null ? null : TextValue.Bare(text);
+        text = text is null ? null : TextValue.Unquote(text);
         if (string.IsNullOrEmpty(text))
         {
             problem = "it is empty";
@@ -58,13 +58,13 @@ internal static class GossipAddressParser
             return false;
         }
 
-        if (use != AddressUse.Dial && (text.Contains(WaySeparator, StringComparison.Ordinal) || IsService(text) || IsUrl(text)))
+        if (use != AddressUse.Dial && (text.Contains(AddressSeparator, StringComparison.Ordinal) || IsService(text) || IsUrl(text)))
         {
             problem = "only an IP address or a host name is allowed here, with or without a port";
             return false;
         }
 
-        return text.Contains(WaySeparator, StringComparison.Ordinal) ? TryParseWays(text, out address, out problem)
+        return text.Contains(AddressSeparator, StringComparison.Ordinal) ? TryParseSocketAndUrl(text, out address, out problem)
             : IsService(text) ? TryParseService(text[ServicePrefix.Length..], out address, out problem)
             : IsUrl(text) ? TryParseUrl(text, out address, out problem)
             : TryParseSocket(text, use, out address, out problem);
@@ -90,8 +90,8 @@ internal static class GossipAddressParser
         {
             if (use == AddressUse.Bind && (host is "" or "*" or "+" || (portText is null && host.All(char.IsAsciiDigit))))
             {
-                var meant = portText ?? (host is "" or "*" or "+" ? $"{GossipAddress.DefaultPort}" : host);
-                problem = $"it has no host; write 0.0.0.0:{meant} for all addresses of this machine, or 127.0.0.1:{meant} for this machine only";
+                var suggestedPort = portText ?? (host is "" or "*" or "+" ? $"{GossipAddress.DefaultPort}" : host);
+                problem = $"it has no host; write 0.0.0.0:{suggestedPort} for all addresses of this machine, or 127.0.0.1:{suggestedPort} for this machine only";
             }
 
             return false;
@@ -108,23 +108,23 @@ internal static class GossipAddressParser
     }
 
     /// <summary>Parses a socket address and a URL that are joined by '|', in either order.</summary>
-    private static bool TryParseWays(string text, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
+    private static bool TryParseSocketAndUrl(string text, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
     {
         address = null;
-        string[] ways = text.Split(WaySeparator, StringSplitOptions.TrimEntries);
-        if (ways.Length != 2 || IsUrl(ways[0]) == IsUrl(ways[1]))
+        string[] parts = text.Split(AddressSeparator, StringSplitOptions.TrimEntries);
+        if (parts.Length != 2 || IsUrl(parts[0]) == IsUrl(parts[1]))
         {
             problem = "'|' joins the socket address and the URL of one node, as in 10.0.0.4:11511|wss://node-1.example/gossip; write other nodes as separate addresses";
             return false;
         }
 
-        if (IsService(ways[0]) || IsService(ways[1]))
+        if (IsService(parts[0]) || IsService(parts[1]))
         {
             problem = "'srv+' refers to many nodes, but '|' joins two addresses of one node";
             return false;
         }
 
-        var (socket, url) = IsUrl(ways[0]) ? (ways[1], ways[0]) : (ways[0], ways[1]);
+        var (socket, url) = IsUrl(parts[0]) ? (parts[1], parts[0]) : (parts[0], parts[1]);
         if (socket.Length == 0)
         {
             problem = "an address beside '|' is empty";
@@ -160,7 +160,7 @@ internal static class GossipAddressParser
         problem = text.Length == 0 ? "the name after 'srv+' is missing"
             : text.Length > HostAndPort.MaxLength ? $"a name has at most {HostAndPort.MaxLength} characters"
             : text.Contains(':', StringComparison.Ordinal) ? "the port of an 'srv+' address comes from DNS; leave out ':' and the text after it"
-            : !HostAndPort.TryParseHost(text, out var literal, out var wrong) ? wrong
+            : !HostAndPort.TryParseHost(text, out var literal, out var hostProblem) ? hostProblem
             : literal is not null ? "'srv+' needs a name, because IP addresses have no SRV records"
             : null;
         address = problem is null ? new GossipAddress(text.ToLowerInvariant(), 0, null, isService: true) : null;
@@ -218,7 +218,7 @@ internal static class GossipAddressParser
         }
 
         // Other nodes receive the URL in its normalized form, which must parse to the same URL.
-        if (!WebAddress.TryParse(web.Text, out var again, out _) || !again.Equals(web))
+        if (!WebAddress.TryParse(web.Text, out var reparsed, out _) || !reparsed.Equals(web))
         {
             problem = "the URL changes each time it is normalized, so other nodes would read a different URL; avoid escapes and special characters in its path";
             return false;

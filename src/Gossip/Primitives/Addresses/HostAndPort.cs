@@ -106,11 +106,11 @@ internal static class HostAndPort
     {
         var colon = text.LastIndexOf(':');
         var (front, last) = (text[..colon], text[(colon + 1)..]);
-        var isWhole = IsIpv6(text);
+        var isAddressWithoutPort = IsIpv6(text);
         var hasPort = IsIpv6(front) && last.All(char.IsAsciiDigit);
         (host, port) = hasPort ? ($"[{front}]", last) : ($"[{text}]", null);
-        problem = isWhole && hasPort ? $"its last group can be a port or a part of the IPv6 address; write [{front}]:{last} or [{text}]:{GossipAddress.DefaultPort}"
-            : isWhole || hasPort ? null
+        problem = isAddressWithoutPort && hasPort ? $"its last group can be a port or a part of the IPv6 address; write [{front}]:{last} or [{text}]:{GossipAddress.DefaultPort}"
+            : isAddressWithoutPort || hasPort ? null
             : $"it has more than one ':', but is not an IPv6 address; write an IPv6 address and its port as in [::1]:{GossipAddress.DefaultPort}";
         return problem is null;
     }

@@ -19,26 +19,26 @@ internal readonly record struct NetworkRange(Bits128 Prefix, Bits128 Mask)
     /// <exception cref="GossipAddressException">The text is not a network. The message says how to correct it.</exception>
     public static NetworkRange Parse(string? text)
     {
-        var written = text.AsSpan().Trim();
-        var slash = written.IndexOf('/');
-        if (!IPAddress.TryParse(slash < 0 ? written : written[..slash], out var address) || address is { AddressFamily: AddressFamily.InterNetworkV6, ScopeId: not 0 })
+        var input = text.AsSpan().Trim();
+        var slash = input.IndexOf('/');
+        if (!IPAddress.TryParse(slash < 0 ? input : input[..slash], out var address) || address is { AddressFamily: AddressFamily.InterNetworkV6, ScopeId: not 0 })
         {
             throw new GossipAddressException($"'{text}' is not a network. Write it as 10.0.0.0/8, fd00::/8 or a single address, without a host name or a zone.");
         }
 
-        if (slash < 0 && WholeNetwork(address, written) is { } network)
+        if (slash < 0 && SuggestCidr(address, input) is { } network)
         {
             throw new GossipAddressException($"'{text}' looks like a network, but has no prefix length. Write {network} for the network, or {address}/{address.GetAddressBytes().Length * 8} for the single address.");
         }
 
-        if (slash >= 0 && address.AddressFamily == AddressFamily.InterNetwork && address.ToString() != Completed(written[..slash]))
+        if (slash >= 0 && address.AddressFamily == AddressFamily.InterNetwork && address.ToString() != PadToFourOctets(input[..slash]))
         {
             throw new GossipAddressException($"'{text}' is not a network. Write all four numbers of its address without leading zeros, as in 192.168.0.0/16.");
         }
 
         var size = address.AddressFamily == AddressFamily.InterNetwork ? Ipv4Bits : Bits;
         var length = size;
-        if (slash >= 0 && (!int.TryParse(written[(slash + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out length) || length > size))
+        if (slash >= 0 && (!int.TryParse(input[(slash + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out length) || length > size))
         {
             throw new GossipAddressException($"'{text}' is not a network. The number after the slash is its prefix length, 0 to {size} bits.");
         }
@@ -54,14 +54,14 @@ internal readonly record struct NetworkRange(Bits128 Prefix, Bits128 Mask)
     /// Suggests the CIDR notation for text that looks like a network but has no prefix length, such as <c>10.0.0.0</c> or <c>192.168</c>. (.NET would parse
     /// the latter as 192.0.0.168.) Returns null if the text looks like a host address.
     /// </summary>
-    private static string? WholeNetwork(IPAddress address, ReadOnlySpan<char> written)
+    private static string? SuggestCidr(IPAddress address, ReadOnlySpan<char> input)
     {
         if (address.AddressFamily == AddressFamily.InterNetworkV6)
         {
-            return written.EndsWith("::") ? string.Create(CultureInfo.InvariantCulture, $"{address}/{16 * written.ToString().Split(':', StringSplitOptions.RemoveEmptyEntries).Length}") : null;
+            return input.EndsWith("::") ? string.Create(CultureInfo.InvariantCulture, $"{address}/{16 * input.ToString().Split(':', StringSplitOptions.RemoveEmptyEntries).Length}") : null;
         }
 
-        var parts = written.ToString().TrimEnd('.').Split('.').ToList();
+        var parts = input.ToString().TrimEnd('.').Split('.').ToList();
         while (parts.Count > 0 && parts[^1] == "0")
         {
             parts.RemoveAt(parts.Count - 1);
@@ -74,8 +74,8 @@ internal readonly record struct NetworkRange(Bits128 Prefix, Bits128 Mask)
     /// Pads a shortened IPv4 network with zeros to four numbers. Comparing the result with the parsed address detects misreadings: .NET parses 192.168 as
     /// 192.0.0.168, and 010 as 8.
     /// </summary>
-    private static string Completed(ReadOnlySpan<char> written) =>
-        string.Join('.', written.ToString().Split('.').Concat(["0", "0", "0", "0"]).Take(4));
+    private static string PadToFourOctets(ReadOnlySpan<char> input) =>
+        string.Join('.', input.ToString().Split('.').Concat(["0", "0", "0", "0"]).Take(4));
 
     private static UInt128 Mask128(int length) => length == 0 ? UInt128.Zero : UInt128.MaxValue << (Bits - length);
 }

@@ -18,7 +18,7 @@ internal readonly record struct NodeEndpoint(Bits128 Address, ushort Port, WebAd
     private const ulong MappedPrefix = 0x0000_FFFF_0000_0000;
 
     /// <summary>The endpoint of a node that does not listen. It cannot be dialled.</summary>
-    public static NodeEndpoint Nowhere => FromIpv4(0, 0);
+    public static NodeEndpoint NotListening => FromIpv4(0, 0);
 
     public bool IsNone => Port == 0 && Address.IsZero && Web is null;
 
@@ -28,8 +28,8 @@ internal readonly record struct NodeEndpoint(Bits128 Address, ushort Port, WebAd
     /// <summary>The endpoint without its socket address; the default value if it has no web address.</summary>
     public NodeEndpoint WebPart => Web is null ? default : From(Web);
 
-    /// <summary>The endpoint without its web address. It is <see cref="Nowhere"/> for a node that has no socket address.</summary>
-    public NodeEndpoint SocketPart => HasSocket ? this with { Web = null } : Nowhere;
+    /// <summary>The endpoint without its web address. It is <see cref="NotListening"/> for a node that has no socket address.</summary>
+    public NodeEndpoint SocketPart => HasSocket ? this with { Web = null } : NotListening;
 
     public bool IsIpv4 => Address.High == 0 && Address.Low >> 32 == MappedPrefix >> 32;
 
@@ -46,7 +46,7 @@ internal readonly record struct NodeEndpoint(Bits128 Address, ushort Port, WebAd
     /// Whether both endpoints have the same socket address or the same web address. One match is enough to show that they belong to the same node, because an
     /// endpoint may list only one of the two addresses.
     /// </summary>
-    public bool SharesWayWith(in NodeEndpoint other) =>
+    public bool SharesAddressWith(in NodeEndpoint other) =>
         (HasSocket && Port == other.Port && Address == other.Address) || (Web is not null && Web.Equals(other.Web));
 
     public static NodeEndpoint From(WebAddress web) => new(default, 0, web);

@@ -26,7 +26,7 @@ internal sealed record WebAddress
     public bool IsEncrypted => Uri.Scheme is "wss" or "https";
 
     /// <summary>The URL for HTTP requests: the same URL with the scheme <c>http</c> or <c>https</c>.</summary>
-    public Uri Requests => IsWebSocket ? new UriBuilder(Uri) { Scheme = IsEncrypted ? "https" : "http" }.Uri : Uri;
+    public Uri HttpUri => IsWebSocket ? new UriBuilder(Uri) { Scheme = IsEncrypted ? "https" : "http" }.Uri : Uri;
 
     /// <summary>Parses a URL with the scheme <c>ws</c>, <c>wss</c>, <c>http</c> or <c>https</c>, a host, a port and a path.</summary>
     /// <param name="text">The text.</param>
@@ -53,10 +53,10 @@ internal sealed record WebAddress
     }
 
     /// <summary>Creates a copy of the URL with another host and port. Returns false if the result is not a valid address.</summary>
-    public bool TryMoveTo(string host, ushort port, [NotNullWhen(true)] out WebAddress? moved)
+    public bool TryWithHostAndPort(string host, ushort port, [NotNullWhen(true)] out WebAddress? result)
     {
-        moved = null;
-        return port != 0 && HostAndPort.CheckName(host) is null && TryParse(string.Create(CultureInfo.InvariantCulture, $"{Uri.Scheme}://{host}:{port}{Uri.AbsolutePath}"), out moved, out _);
+        result = null;
+        return port != 0 && HostAndPort.CheckName(host) is null && TryParse(string.Create(CultureInfo.InvariantCulture, $"{Uri.Scheme}://{host}:{port}{Uri.AbsolutePath}"), out result, out _);
     }
 
     public bool Equals(WebAddress? other) => other is not null && string.Equals(Text, other.Text, StringComparison.Ordinal);

@@ -34,8 +34,8 @@ internal sealed class HybridClock(ulong maxDriftMicros = HybridClock.DefaultMaxD
         while (true)
         {
             stamp = Math.Max(wall, unchecked(last + 1));
-            var carried = (stamp & HybridTimestamp.CounterMask) == 0;
-            if (stamp <= last || (carried && stamp >> HybridTimestamp.CounterBits > limit))
+            var counterOverflowed = (stamp & HybridTimestamp.CounterMask) == 0;
+            if (stamp <= last || (counterOverflowed && stamp >> HybridTimestamp.CounterBits > limit))
             {
                 stamp = 0;
                 return false;

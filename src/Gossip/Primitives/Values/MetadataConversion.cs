@@ -15,7 +15,7 @@ internal static class MetadataConversion
 
     private const double UInt64Range = 18446744073709551616.0; // 2^64
 
-    public static bool TryExact<T>(in MetadataValue value, [MaybeNullWhen(false)] out T result)
+    public static bool TryGetExact<T>(in MetadataValue value, [MaybeNullWhen(false)] out T result)
     {
         if (typeof(T) == typeof(string))
         {
@@ -65,9 +65,9 @@ internal static class MetadataConversion
         };
     }
 
-    public static bool TryCoerce<T>(in MetadataValue value, [MaybeNullWhen(false)] out T result)
+    public static bool TryConvert<T>(in MetadataValue value, [MaybeNullWhen(false)] out T result)
     {
-        if (TryExact(value, out result))
+        if (TryGetExact(value, out result))
         {
             return true;
         }
@@ -79,7 +79,7 @@ internal static class MetadataConversion
 
         if (typeof(T) == typeof(bool))
         {
-            return Return(TryBoolean(value, out var truth), truth, out result);
+            return Return(TryBoolean(value, out var boolean), boolean, out result);
         }
 
         if (typeof(T) == typeof(double))
@@ -115,9 +115,9 @@ internal static class MetadataConversion
         return text is not null;
     }
 
-    private static bool TryBoolean(in MetadataValue value, out bool truth)
+    private static bool TryBoolean(in MetadataValue value, out bool boolean)
     {
-        truth = value.Kind switch
+        boolean = value.Kind switch
         {
             MetadataValueKind.Int64 or MetadataValueKind.UInt64 => value.Bits != 0,
             MetadataValueKind.Double => value.Double != 0,
@@ -128,7 +128,7 @@ internal static class MetadataConversion
         {
             MetadataValueKind.Int64 or MetadataValueKind.UInt64 => true,
             MetadataValueKind.Double => !double.IsNaN(value.Double),
-            MetadataValueKind.String => truth || IsAnyOf(value.Text, "false", "f", "0"),
+            MetadataValueKind.String => boolean || IsAnyOf(value.Text, "false", "f", "0"),
             _ => false,
         };
     }

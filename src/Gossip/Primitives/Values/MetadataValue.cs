@@ -91,7 +91,7 @@ public readonly struct MetadataValue : IEquatable<MetadataValue>
 
     /// <summary>Creates a time with its offset from UTC.</summary>
     /// <param name="value">The time.</param>
-    public static implicit operator MetadataValue(DateTimeOffset value) => OfTime(value.UtcTicks, value.TotalOffsetMinutes);
+    public static implicit operator MetadataValue(DateTimeOffset value) => FromTime(value.UtcTicks, value.TotalOffsetMinutes);
 
     /// <summary>Creates a value from a copy of the given bytes.</summary>
     /// <param name="value">The bytes.</param>
@@ -99,12 +99,12 @@ public readonly struct MetadataValue : IEquatable<MetadataValue>
     public static implicit operator MetadataValue(byte[] value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        return OfBytes(value);
+        return FromBytes(value);
     }
 
     /// <summary>Creates a value from a copy of the given bytes.</summary>
     /// <param name="value">The bytes.</param>
-    public static implicit operator MetadataValue(ReadOnlyMemory<byte> value) => OfBytes(value.Span);
+    public static implicit operator MetadataValue(ReadOnlyMemory<byte> value) => FromBytes(value.Span);
 
     /// <summary>Whether two values have the same kind and content.</summary>
     public static bool operator ==(MetadataValue left, MetadataValue right) => left.Equals(right);
@@ -123,7 +123,7 @@ public readonly struct MetadataValue : IEquatable<MetadataValue>
     /// exactly. The integer 5 can be read as any integer type, 2^40 cannot be read as <see cref="int"/>, and no integer can be read as
     /// <see cref="double"/>.
     /// </returns>
-    public bool TryGet<T>([MaybeNullWhen(false)] out T value) => MetadataConversion.TryExact(this, out value);
+    public bool TryGet<T>([MaybeNullWhen(false)] out T value) => MetadataConversion.TryGetExact(this, out value);
 
     /// <summary>Reads the value with its exact type.</summary>
     /// <typeparam name="T">As for <see cref="TryGet{T}(out T)"/>.</typeparam>
@@ -148,7 +148,7 @@ public readonly struct MetadataValue : IEquatable<MetadataValue>
     /// <typeparam name="T">As for <see cref="TryGet{T}(out T)"/>.</typeparam>
     /// <param name="value">The value, or the default of <typeparamref name="T"/>.</param>
     /// <returns>Whether the conversion exists and succeeded.</returns>
-    public bool TryConvert<T>([MaybeNullWhen(false)] out T value) => MetadataConversion.TryCoerce(this, out value);
+    public bool TryConvert<T>([MaybeNullWhen(false)] out T value) => MetadataConversion.TryConvert(this, out value);
 
     /// <summary>Converts the value as <see cref="TryConvert{T}(out T)"/> does.</summary>
     /// <typeparam name="T">As for <see cref="TryGet{T}(out T)"/>.</typeparam>
@@ -191,10 +191,10 @@ public readonly struct MetadataValue : IEquatable<MetadataValue>
         _ => ConvertOr(""),
     };
 
-    internal static MetadataValue OfBytes(ReadOnlySpan<byte> value) => new(MetadataValueKind.Bytes, 0, value.ToArray());
+    internal static MetadataValue FromBytes(ReadOnlySpan<byte> value) => new(MetadataValueKind.Bytes, 0, value.ToArray());
 
-    internal static MetadataValue OfUnknown(ReadOnlySpan<byte> encoded) => new(MetadataValueKind.Unknown, 0, encoded.ToArray());
+    internal static MetadataValue FromUnknown(ReadOnlySpan<byte> encoded) => new(MetadataValueKind.Unknown, 0, encoded.ToArray());
 
-    internal static MetadataValue OfTime(long utcTicks, int offsetMinutes) =>
+    internal static MetadataValue FromTime(long utcTicks, int offsetMinutes) =>
         new(MetadataValueKind.Time, (ulong)utcTicks, null, (short)offsetMinutes);
 }

@@ -96,7 +96,7 @@ internal sealed class MetadataValueJsonConverter : JsonConverter<MetadataValue>
                         case BytesName:
                             return property.Value.GetBytesFromBase64();
                         case UnknownName:
-                            return MetadataValue.OfUnknown(property.Value.GetBytesFromBase64());
+                            return MetadataValue.FromUnknown(property.Value.GetBytesFromBase64());
                     }
                 }
 

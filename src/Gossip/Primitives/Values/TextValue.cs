@@ -15,54 +15,54 @@ internal static partial class TextValue
 
     /// <summary>
     /// The characters that separate the entries in a list of addresses or networks. The exception is text that contains '|', which joins two addresses of one
-    /// node. Spaces may surround the '|', so such text is split at <see cref="NoBlanks"/>.
+    /// node. Spaces may surround the '|', so such text is split at <see cref="NonSpaceSeparators"/>.
     /// </summary>
     private const string AnySeparator = ",; \t\r\n";
-    private const string NoBlanks = ",;\r\n";
-    private const char WaySeparator = '|';
+    private const string NonSpaceSeparators = ",;\r\n";
+    private const char AddressSeparator = '|';
 
     private static readonly (string Unit, double Seconds)[] Units = [("ms", 0.001), ("s", 1), ("m", 60), ("min", 60), ("h", 3600)];
 
     /// <summary>Removes spaces and quotation marks around a value.</summary>
-    public static string Bare(string text)
+    public static string Unquote(string text)
     {
-        var bare = text.AsSpan().Trim();
-        while (bare.Length > 1 && bare[0] is '"' or '\'' && bare[^1] == bare[0])
+        var unquoted = text.AsSpan().Trim();
+        while (unquoted.Length > 1 && unquoted[0] is '"' or '\'' && unquoted[^1] == unquoted[0])
         {
-            bare = bare[1..^1].Trim();
+            unquoted = unquoted[1..^1].Trim();
         }
 
-        return bare.ToString();
+        return unquoted.ToString();
     }
 
     /// <summary>
     /// Gets the first unexpanded variable in a text, such as <c>$ZONE</c> in <c>zone-$ZONE</c>, or null. It recognises shell, Kubernetes and Windows syntax.
     /// </summary>
-    public static string? Variable(string? text) => text is not null && VariablePattern().Match(text) is { Success: true } match ? match.Value : null;
+    public static string? FindVariable(string? text) => text is not null && VariablePattern().Match(text) is { Success: true } match ? match.Value : null;
 
     /// <summary>Splits a value into the entries of a list.</summary>
     /// <param name="text">The value.</param>
     /// <param name="commasOnly">Whether only commas separate entries, as with tags, which may contain any other character.</param>
-    public static IEnumerable<string> Entries(string text, bool commasOnly = false)
+    public static IEnumerable<string> SplitList(string text, bool commasOnly = false)
     {
-        var separators = commasOnly ? CommaOnly : text.Contains(WaySeparator, StringComparison.Ordinal) ? NoBlanks : AnySeparator;
-        return Bare(text).Split(separators.ToCharArray(), StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(Bare);
+        var separators = commasOnly ? CommaOnly : text.Contains(AddressSeparator, StringComparison.Ordinal) ? NonSpaceSeparators : AnySeparator;
+        return Unquote(text).Split(separators.ToCharArray(), StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(Unquote);
     }
 
     /// <summary>Whether a comma-separated list has an empty entry, which is what an unset variable leaves behind.</summary>
     /// <param name="text">The value.</param>
     /// <param name="mayEndWithComma">Whether a comma at the end is allowed, and does not count as an empty entry.</param>
-    public static bool HasGap(string? text, bool mayEndWithComma)
+    public static bool HasEmptyEntry(string? text, bool mayEndWithComma)
     {
-        var parts = Bare(text ?? "").Split(',');
+        var parts = Unquote(text ?? "").Split(',');
         return parts.Length > 1 && parts.SkipLast(mayEndWithComma ? 1 : 0).Any(string.IsNullOrWhiteSpace);
     }
 
     /// <summary>Gets the entries of a configuration list, given either as numbered keys or as one value with separators.</summary>
-    public static IEnumerable<string> Entries(IConfiguration list, bool commasOnly = false) =>
-        list.GetChildren().Select(static entry => entry.Value).Prepend((list as IConfigurationSection)?.Value).OfType<string>().SelectMany(value => Entries(value, commasOnly));
+    public static IEnumerable<string> SplitList(IConfiguration list, bool commasOnly = false) =>
+        list.GetChildren().Select(static entry => entry.Value).Prepend((list as IConfigurationSection)?.Value).OfType<string>().SelectMany(value => SplitList(value, commasOnly));
 
-    public static bool TryFlag(string text, out bool flag)
+    public static bool TryParseBoolean(string text, out bool flag)
     {
         flag = text.ToUpperInvariant() is "TRUE" or "YES" or "ON" or "1";
         return flag || text.ToUpperInvariant() is "FALSE" or "NO" or "OFF" or "0";
@@ -73,7 +73,7 @@ internal static partial class TextValue
     /// <see cref="TimeSpan"/> would parse <c>10</c> as ten days, which no option allows. It would parse <c>0:10</c> as ten minutes, although many people
     /// mean ten seconds, so that form is rejected.
     /// </remarks>
-    public static bool TryDuration(string text, out TimeSpan duration)
+    public static bool TryParseDuration(string text, out TimeSpan duration)
     {
         duration = default;
         if (text.Contains(':', StringComparison.Ordinal))
@@ -93,10 +93,10 @@ internal static partial class TextValue
         return true;
     }
 
-    public static bool TryNumber<T>(string text, out T number)
+    public static bool TryParseInteger<T>(string text, out T number)
         where T : struct, IBinaryInteger<T> => T.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
 
-    public static bool TryChoice<T>(string text, out T choice)
+    public static bool TryParseEnum<T>(string text, out T choice)
         where T : struct, Enum => Enum.TryParse(text, ignoreCase: true, out choice) && Enum.IsDefined(choice);
 
     /// <summary>

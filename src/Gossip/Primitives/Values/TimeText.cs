@@ -15,10 +15,10 @@ internal static class TimeText
         time.ToString(time.Offset == TimeSpan.Zero ? Rfc3339Utc : Rfc3339, CultureInfo.InvariantCulture);
 
     public static bool TryParse(string text, out DateTimeOffset time) =>
-        DateTimeOffset.TryParseExact(CutFraction(text), Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
+        DateTimeOffset.TryParseExact(TruncateFraction(text), Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
 
     // Other programming languages write nanoseconds, but .NET parses at most seven fractional digits.
-    private static string CutFraction(string text)
+    private static string TruncateFraction(string text)
     {
         var point = text.IndexOf('.', StringComparison.Ordinal);
         if (point < 0)

@@ -47,10 +47,10 @@ internal enum TableOutcome
     Done = 0,
 
     /// <summary>Another write came first, so the caller's version or row is outdated.</summary>
-    Lost = 1,
+    Conflict = 1,
 
     /// <summary>There was nothing to do.</summary>
-    Nothing = 2,
+    NoChange = 2,
 
     /// <summary>The row is terminal, and the change would make it non-terminal.</summary>
     Terminal = 3,
@@ -59,7 +59,7 @@ internal enum TableOutcome
     Full = 4,
 
     /// <summary>The version number is at the end of its range.</summary>
-    Exhausted = 5,
+    VersionExhausted = 5,
 
     /// <summary>The change could not be read. It is damaged, or only a newer version of the library knows its kind.</summary>
     Unknown = 6,

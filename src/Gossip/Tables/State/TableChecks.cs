@@ -9,7 +9,7 @@ internal static class TableChecks
 
     /// <exception cref="ArgumentException">The key is empty, or not valid Unicode text.</exception>
     /// <exception cref="TableLimitException">The key is too long.</exception>
-    public static void DemandKey(string key)
+    public static void ValidateKey(string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
         var bytes = 0;
@@ -40,7 +40,7 @@ internal static class TableChecks
     }
 
     /// <exception cref="TableLimitException">The row is too large.</exception>
-    public static void DemandRow(ReadOnlyMemory<byte> value)
+    public static void ValidateRow(ReadOnlyMemory<byte> value)
     {
         if (value.Length > TableLimits.MaxRowBytes)
         {

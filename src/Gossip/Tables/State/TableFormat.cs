@@ -44,7 +44,7 @@ internal sealed class TableFormat : IRegisterFormat
 
             writer.Raw(item.Unknown.Span);
         },
-        table.Bytes + (table.Rows.Count * Overhead) + Overhead);
+        table.SizeInBytes + (table.Rows.Count * Overhead) + Overhead);
 
     public static byte[] Encode(in TableResult result) => WireEncoding.Encode(
         result,
@@ -59,9 +59,9 @@ internal sealed class TableFormat : IRegisterFormat
 
     public static bool TryReadResult(ReadOnlySpan<byte> bytes, out TableResult result)
     {
-        var good = TryRead(bytes, out var fields, rows: null);
+        var isValid = TryRead(bytes, out var fields, rows: null);
         result = new TableResult((TableOutcome)fields.Kind, fields.Version);
-        return good && fields.Kind <= (int)TableOutcome.Unknown;
+        return isValid && fields.Kind <= (int)TableOutcome.Unknown;
     }
 
     public static bool TryReadChange(ReadOnlySpan<byte> bytes, out TableChange change)
@@ -88,18 +88,18 @@ internal sealed class TableFormat : IRegisterFormat
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {
         List<(string Key, StoredRow Row)> rows = [];
-        var good = TryRead(bytes, out var fields, rows);
+        var isValid = TryRead(bytes, out var fields, rows);
         var builder = ImmutableSortedDictionary.CreateBuilder<string, StoredRow>(StringComparer.Ordinal);
         var size = 0L;
         foreach (var (key, row) in rows)
         {
-            good &= builder.TryAdd(key, row);
+            isValid &= builder.TryAdd(key, row);
             size += TableState.SizeOf(key, row.Value);
         }
 
-        good &= size <= TableLimits.MaxBytes;
-        state = good ? new TableState { Version = fields.Version, Rows = builder.ToImmutable(), Bytes = (int)size, Unknown = fields.Unknown.Encoded } : TableState.Empty;
-        return good;
+        isValid &= size <= TableLimits.MaxBytes;
+        state = isValid ? new TableState { Version = fields.Version, Rows = builder.ToImmutable(), SizeInBytes = (int)size, Unknown = fields.Unknown.Encoded } : TableState.Empty;
+        return isValid;
     }
 
     private static void Write(ref WireWriter writer, TableChange change)
@@ -164,9 +164,9 @@ internal sealed class TableFormat : IRegisterFormat
         fields = default;
         var number = 0;
         ulong stamp = 0;
-        var good = true;
+        var isValid = true;
         var reader = new WireReader(bytes);
-        while (good && reader.Next())
+        while (isValid && reader.Next())
         {
             switch (reader.Field)
             {
@@ -180,7 +180,7 @@ internal sealed class TableFormat : IRegisterFormat
                     reader.Read(ref stamp);
                     break;
                 case RowField when rows is not null:
-                    good = TryReadRow(reader.Bytes, rows);
+                    isValid = TryReadRow(reader.Bytes, rows);
                     break;
                 case FloorField:
                     reader.Read(ref fields.Floor);
@@ -192,7 +192,7 @@ internal sealed class TableFormat : IRegisterFormat
         }
 
         fields.Version = new TableVersion(number, (long)stamp);
-        return good && !reader.Malformed && stamp <= long.MaxValue;
+        return isValid && !reader.Malformed && stamp <= long.MaxValue;
     }
 
     private static bool TryReadRow(ReadOnlySpan<byte> bytes, List<(string Key, StoredRow Row)> rows)
@@ -226,13 +226,13 @@ internal sealed class TableFormat : IRegisterFormat
         }
 
         // A key with invalid UTF-8 is decoded with U+FFFD in it, so re-encoding it would give a different key.
-        var good = !reader.Malformed && stamp <= long.MaxValue && value.Length <= TableLimits.MaxRowBytes && !key.Contains('\uFFFD', StringComparison.Ordinal);
-        if (good)
+        var isValid = !reader.Malformed && stamp <= long.MaxValue && value.Length <= TableLimits.MaxRowBytes && !key.Contains('\uFFFD', StringComparison.Ordinal);
+        if (isValid)
         {
             rows.Add((key, new StoredRow(value.ToArray(), (long)stamp, isTerminal) { Unknown = unknown.Encoded }));
         }
 
-        return good;
+        return isValid;
     }
 
     private struct Fields

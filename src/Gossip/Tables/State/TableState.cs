@@ -28,13 +28,13 @@ internal sealed class TableState : IRegisterState
     public required ImmutableSortedDictionary<string, StoredRow> Rows { get; init; }
 
     /// <summary>The size of the rows in bytes, as <see cref="TableLimits.MaxBytes"/> counts it.</summary>
-    public int Bytes { get; init; }
+    public int SizeInBytes { get; init; }
 
     /// <summary>Encoded fields that only newer library versions understand. They are written back unchanged.</summary>
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
     /// <summary>The keys of the rows that the latest commits changed. They are not part of the agreed value.</summary>
-    public RecentKeys RecentKeys { get => field ??= RecentKeys.From(Version.Stamp); private init; }
+    public RecentKeys RecentKeys { get => field ??= RecentKeys.CreateEmpty(Version.Stamp); private init; }
 
     public static int SizeOf(string key, ReadOnlyMemory<byte> value) =>
         System.Text.Encoding.UTF8.GetByteCount(key) + value.Length + TableLimits.RowOverhead;
@@ -42,7 +42,7 @@ internal sealed class TableState : IRegisterState
     public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
     {
         var outcome = TableOutcome.Unknown;
-        var after = TableFormat.TryReadChange(change, out var read) ? Apply(read, out outcome) : this;
+        var after = TableFormat.TryReadChange(change, out var decoded) ? Apply(decoded, out outcome) : this;
         result = TableFormat.Encode(new TableResult(outcome, after.Version));
         return after;
     }
@@ -51,7 +51,7 @@ internal sealed class TableState : IRegisterState
     {
         if (change is InsertRow or UpdateRow && Version.Number == int.MaxValue)
         {
-            outcome = TableOutcome.Exhausted;
+            outcome = TableOutcome.VersionExhausted;
             return this;
         }
 
@@ -74,7 +74,7 @@ internal sealed class TableState : IRegisterState
     /// Creates the change that initializes a successor from this table. The lost table may have had later commits, each of which raised both the version number
     /// and the stamp (the counter behind etags). Both therefore jump by the same amount, so that no number or etag is used twice.
     /// </summary>
-    public ReadOnlyMemory<byte> Succeed(long above)
+    public ReadOnlyMemory<byte> CreateSuccessorChange(long above)
     {
         var highest = above <= int.MaxValue ? Math.Max(above, Version.Number) : Version.Number; // ignores a reported version that no table can reach
         var number = (int)Math.Min(highest + SuccessorJump, int.MaxValue);
@@ -85,15 +85,15 @@ internal sealed class TableState : IRegisterState
     {
         var rows = Rows.SetItems(restore.Rows.Select(row => KeyValuePair.Create(row.Key, row.Row)));
         var bytes = rows.Sum(row => (long)SizeOf(row.Key, row.Value.Value));
-        outcome = Version != default || !Rows.IsEmpty ? TableOutcome.Lost : bytes > TableLimits.MaxBytes ? TableOutcome.Full : TableOutcome.Done;
-        return outcome == TableOutcome.Done ? new TableState { Version = restore.Version, Rows = rows, Bytes = (int)bytes, Unknown = restore.Unknown } : this;
+        outcome = Version != default || !Rows.IsEmpty ? TableOutcome.Conflict : bytes > TableLimits.MaxBytes ? TableOutcome.Full : TableOutcome.Done;
+        return outcome == TableOutcome.Done ? new TableState { Version = restore.Version, Rows = rows, SizeInBytes = (int)bytes, Unknown = restore.Unknown } : this;
     }
 
     private TableState Insert(InsertRow insert, out TableOutcome outcome)
     {
         if (insert.Expected != Version || Rows.ContainsKey(insert.Key))
         {
-            outcome = TableOutcome.Lost;
+            outcome = TableOutcome.Conflict;
             return this;
         }
 
@@ -106,7 +106,7 @@ internal sealed class TableState : IRegisterState
     {
         if (update.Expected != Version || !Rows.TryGetValue(update.Key, out var row) || row.Stamp != update.RowStamp)
         {
-            outcome = TableOutcome.Lost;
+            outcome = TableOutcome.Conflict;
             return this;
         }
 
@@ -122,7 +122,7 @@ internal sealed class TableState : IRegisterState
     private TableState Remove(RemoveRows remove, out TableOutcome outcome)
     {
         var rows = Rows;
-        var bytes = Bytes;
+        var bytes = SizeInBytes;
         List<string> removed = [];
         foreach (var (key, stamp) in remove.Rows)
         {
@@ -134,34 +134,34 @@ internal sealed class TableState : IRegisterState
             }
         }
 
-        return removed.Count == 0 ? Nothing(out outcome) : Commit(rows, bytes, 0, removed, out outcome);
+        return removed.Count == 0 ? NoChange(out outcome) : Commit(rows, bytes, 0, removed, out outcome);
     }
 
     private TableState Clear(out TableOutcome outcome) =>
-        Rows.IsEmpty ? Nothing(out outcome) : Commit(Empty.Rows, 0, 0, [.. Rows.Keys], out outcome);
+        Rows.IsEmpty ? NoChange(out outcome) : Commit(Empty.Rows, 0, 0, [.. Rows.Keys], out outcome);
 
     private TableState Put(string key, ReadOnlyMemory<byte> value, bool isTerminal, int growth, int floor, out TableOutcome outcome)
     {
-        if (Bytes + growth > TableLimits.MaxBytes)
+        if (SizeInBytes + growth > TableLimits.MaxBytes)
         {
             outcome = TableOutcome.Full;
             return this;
         }
 
-        return Commit(Rows.SetItem(key, new StoredRow(value, Version.Stamp + 1, isTerminal)), Bytes + growth, floor, [key], out outcome);
+        return Commit(Rows.SetItem(key, new StoredRow(value, Version.Stamp + 1, isTerminal)), SizeInBytes + growth, floor, [key], out outcome);
     }
 
-    private TableState Nothing(out TableOutcome outcome)
+    private TableState NoChange(out TableOutcome outcome)
     {
-        outcome = TableOutcome.Nothing;
+        outcome = TableOutcome.NoChange;
         return this;
     }
 
-    private TableState Commit(ImmutableSortedDictionary<string, StoredRow> rows, int bytes, int floor, IReadOnlyCollection<string> touched, out TableOutcome outcome)
+    private TableState Commit(ImmutableSortedDictionary<string, StoredRow> rows, int bytes, int floor, IReadOnlyCollection<string> changedKeys, out TableOutcome outcome)
     {
         outcome = TableOutcome.Done;
         var number = Version.Number == int.MaxValue ? int.MaxValue : Version.Number + 1;
         var stamp = Version.Stamp + 1;
-        return new TableState { Version = new TableVersion(Math.Max(number, floor), stamp), Rows = rows, Bytes = bytes, Unknown = Unknown, RecentKeys = RecentKeys.Add(touched, stamp) };
+        return new TableState { Version = new TableVersion(Math.Max(number, floor), stamp), Rows = rows, SizeInBytes = bytes, Unknown = Unknown, RecentKeys = RecentKeys.Add(changedKeys, stamp) };
     }
 }

@@ -26,7 +26,7 @@ internal sealed class InMemoryConnection(InMemoryNetwork network, InMemoryTransp
     /// <summary>The inbox of the other side.</summary>
     private ChannelWriter<byte[]> Outbox => _remote!._inbox.Writer;
 
-    public static void Join(InMemoryConnection dialled, InMemoryConnection accepted)
+    public static void Pair(InMemoryConnection dialled, InMemoryConnection accepted)
     {
         dialled._remote = accepted;
         accepted._remote = dialled;
@@ -91,7 +91,7 @@ internal sealed class InMemoryConnection(InMemoryNetwork network, InMemoryTransp
             network.CountHandled();
         }
 
-        owner.Forget(this);
+        owner.Remove(this);
         sink.OnDisconnected(this, failure);
     }
 }

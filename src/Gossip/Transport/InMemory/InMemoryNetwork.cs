@@ -65,7 +65,7 @@ internal sealed class InMemoryNetwork(int seed = 0)
     }
 
     /// <summary>Simulates a crash of a node's process: its connections break, and nothing that it sends arrives.</summary>
-    public void Silence(NodeEndpoint endpoint)
+    public void SimulateCrash(NodeEndpoint endpoint)
     {
         InMemoryTransport? node;
         lock (_gate)
@@ -97,7 +97,7 @@ internal sealed class InMemoryNetwork(int seed = 0)
 
     public void CountHandled() => Interlocked.Decrement(ref _inFlight);
 
-    public bool DropsDatagram()
+    public bool ShouldDropDatagram()
     {
         lock (_gate)
         {

@@ -8,7 +8,7 @@ namespace Gossip.Transport;
 internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint endpoint) : ITransport
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<NodeEndpoint, InMemoryConnection> _used = [];
+    private readonly Dictionary<NodeEndpoint, InMemoryConnection> _selected = [];
     private readonly Dictionary<InMemoryConnection, Task> _running = [];
     private readonly CancellationTokenSource _stop = new();
     private ITransportSink? _sink;
@@ -21,7 +21,7 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
 
     public bool TrySendDatagram(in NodeEndpoint to, ReadOnlySpan<byte> packet)
     {
-        if (!_stop.IsCancellationRequested && !network.DropsDatagram() && network.Route(this, to)?._sink is { } sink)
+        if (!_stop.IsCancellationRequested && !network.ShouldDropDatagram() && network.Route(this, to)?._sink is { } sink)
         {
             network.CountSent();
             ThreadPool.UnsafeQueueUserWorkItem(static work => work.Item1.Deliver(work.sink, work.copy), (this, sink, copy: packet.ToArray()), preferLocal: false);
@@ -37,7 +37,7 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
             return connection.TrySend(packet);
         }
 
-        Refuse(to, packet.ToArray());
+        ReportUndeliverable(to, packet.ToArray());
         return true;
     }
 
@@ -45,7 +45,7 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
     {
         if (GetOrDial(to) is not { } connection)
         {
-            Refuse(to, packet.ToArray());
+            ReportUndeliverable(to, packet.ToArray());
             return;
         }
 
@@ -67,7 +67,7 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
             bound.Peer = peer;
             if (_running.ContainsKey(bound))
             {
-                _used.TryAdd(peer, bound);
+                _selected.TryAdd(peer, bound);
             }
         }
     }
@@ -88,14 +88,14 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
 
     public void BreakAll() => Break(static _ => true);
 
-    public void Forget(InMemoryConnection connection)
+    public void Remove(InMemoryConnection connection)
     {
         lock (_gate)
         {
             _running.Remove(connection);
-            if (_used.GetValueOrDefault(connection.Peer) == connection)
+            if (_selected.GetValueOrDefault(connection.Peer) == connection)
             {
-                _used.Remove(connection.Peer);
+                _selected.Remove(connection.Peer);
             }
         }
     }
@@ -119,7 +119,7 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
         var target = network.Route(this, to);
         lock (_gate)
         {
-            if (_used.TryGetValue(to, out var connection))
+            if (_selected.TryGetValue(to, out var connection))
             {
                 return connection;
             }
@@ -131,8 +131,8 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
 
             dialled = new InMemoryConnection(network, this, to) { Peer = to };
             accepted = new InMemoryConnection(network, target, endpoint);
-            InMemoryConnection.Join(dialled, accepted);
-            _used.Add(to, dialled);
+            InMemoryConnection.Pair(dialled, accepted);
+            _selected.Add(to, dialled);
         }
 
         target.Run(accepted);
@@ -166,7 +166,7 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
     /// Reports a frame that cannot be sent. The error is "host unreachable" if the link is cut, and otherwise "connection refused", as from a host on
     /// which the node is not running.
     /// </summary>
-    private void Refuse(NodeEndpoint to, byte[] packet)
+    private void ReportUndeliverable(NodeEndpoint to, byte[] packet)
     {
         var error = network.IsCut(endpoint, to) ? SocketError.HostUnreachable : SocketError.ConnectionRefused;
         ThreadPool.UnsafeQueueUserWorkItem(

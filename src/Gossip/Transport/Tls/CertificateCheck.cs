@@ -16,14 +16,14 @@ internal sealed class CertificateCheck(TlsOptions options)
     /// </summary>
     private static readonly TimeSpan RetrievalTimeout = TimeSpan.FromSeconds(1);
 
-    private const string AlternativeNames = "2.5.29.17";
+    private const string SubjectAlternativeNameOid = "2.5.29.17";
     private static readonly Asn1Tag UriTag = new(TagClass.ContextSpecific, 6); // RFC 5280 §4.2.1.6
 
     /// <summary>
     /// Creates the policy for building certificate chains. Chains are built only from the certificates that the other side sends and those that this
     /// node trusts. Missing certificates are not downloaded, because an untrusted certificate must not be able to make this node fetch them.
     /// </summary>
-    public X509ChainPolicy Policy(TlsCredentials credentials)
+    public X509ChainPolicy CreateChainPolicy(TlsCredentials credentials)
     {
         var policy = new X509ChainPolicy { RevocationMode = options.RevocationMode, UrlRetrievalTimeout = RetrievalTimeout, DisableCertificateDownloads = true };
         if (credentials.Authorities.Count > 0)
@@ -56,7 +56,7 @@ internal sealed class CertificateCheck(TlsOptions options)
 
         if (options.CertificateValidation is { } validation)
         {
-            return Ask(() => validation(stream, certificate, chain, errors)) ? TlsVerdict.Accepted : TlsVerdict.Rejected;
+            return InvokeCallback(() => validation(stream, certificate, chain, errors)) ? TlsVerdict.Accepted : TlsVerdict.Rejected;
         }
 
         return errors switch
@@ -68,7 +68,7 @@ internal sealed class CertificateCheck(TlsOptions options)
     }
 
     /// <summary>Whether the owner of the certificate may claim the given node id. A peer without a certificate may claim any node id.</summary>
-    public bool IsFor(X509Certificate2? certificate, NodeId node)
+    public bool IsValidForNode(X509Certificate2? certificate, NodeId node)
     {
         if (certificate is null)
         {
@@ -77,13 +77,13 @@ internal sealed class CertificateCheck(TlsOptions options)
 
         if (options.AcceptNodeId is { } accept)
         {
-            return Ask(() => accept(certificate, node));
+            return InvokeCallback(() => accept(certificate, node));
         }
 
         try
         {
-            var names = NodesOf(certificate);
-            return names.Count == 0 || names.Contains(node);
+            var nodeIds = GetNodeIds(certificate);
+            return nodeIds.Count == 0 || nodeIds.Contains(node);
         }
         catch (AsnContentException)
         {
@@ -95,10 +95,10 @@ internal sealed class CertificateCheck(TlsOptions options)
     /// Gets the nodes that a certificate names. A name with a malformed <see cref="NodeId"/> counts as a node that does not exist. A typo therefore
     /// never makes a certificate valid for all nodes.
     /// </summary>
-    private static List<NodeId> NodesOf(X509Certificate2 certificate)
+    private static List<NodeId> GetNodeIds(X509Certificate2 certificate)
     {
         List<NodeId> nodes = [];
-        foreach (var extension in certificate.Extensions.Where(static extension => extension.Oid?.Value == AlternativeNames))
+        foreach (var extension in certificate.Extensions.Where(static extension => extension.Oid?.Value == SubjectAlternativeNameOid))
         {
             var names = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence();
             while (names.HasData)
@@ -122,22 +122,22 @@ internal sealed class CertificateCheck(TlsOptions options)
     /// </summary>
     private static TlsVerdict Check(X509Chain? chain)
     {
-        var all = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (sum, status) => sum | status.Status) ?? X509ChainStatusFlags.PartialChain;
+        var allFlags = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (sum, status) => sum | status.Status) ?? X509ChainStatusFlags.PartialChain;
         return Has(X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid) ? TlsVerdict.Untrusted
             : Has(X509ChainStatusFlags.Revoked) ? TlsVerdict.Revoked
             : Has(X509ChainStatusFlags.NotValidForUsage) ? TlsVerdict.WrongUsage
-            : Has(X509ChainStatusFlags.NotTimeValid) ? TlsVerdict.OutOfTime
+            : Has(X509ChainStatusFlags.NotTimeValid) ? TlsVerdict.NotTimeValid
             : Has(X509ChainStatusFlags.RevocationStatusUnknown | X509ChainStatusFlags.OfflineRevocation) ? TlsVerdict.NoRevocationList
             : TlsVerdict.Rejected;
 
-        bool Has(X509ChainStatusFlags any) => (all & any) != X509ChainStatusFlags.NoError;
+        bool Has(X509ChainStatusFlags flags) => (allFlags & flags) != X509ChainStatusFlags.NoError;
     }
 
-    private static bool Ask(Func<bool> user)
+    private static bool InvokeCallback(Func<bool> callback)
     {
         try
         {
-            return user();
+            return callback();
         }
         catch (Exception)
         {

@@ -13,7 +13,7 @@ internal sealed class TlsCredentialSource
     private readonly TlsOptions _options;
     private readonly ILogger _logger;
     private TlsCredentials _current;
-    private Bits128 _seen;
+    private Bits128 _lastFingerprint;
 
     /// <exception cref="GossipOptionsException">
     /// The credentials cannot be loaded. The options were validated earlier, so a file must have changed since then.
@@ -26,7 +26,7 @@ internal sealed class TlsCredentialSource
         {
             var material = TlsMaterial.Read(options);
             _current = TlsCredentials.Load(material, options.Password);
-            _seen = material.Fingerprint();
+            _lastFingerprint = material.Fingerprint();
         }
         catch (Exception e) // the user's selector callbacks can throw anything
         {
@@ -48,25 +48,25 @@ internal sealed class TlsCredentialSource
 
     private void Refresh()
     {
-        Bits128 found = default; // stays 0 when the files cannot be read, so that the error is logged only once
+        Bits128 fingerprint = default; // stays 0 when the files cannot be read, so that the error is logged only once
         try
         {
             var material = TlsMaterial.Read(_options);
-            found = material.Fingerprint();
-            if (found != _seen)
+            fingerprint = material.Fingerprint();
+            if (fingerprint != _lastFingerprint)
             {
                 _current = TlsCredentials.Load(material, _options.Password);
-                TlsLog.CertificateChanged(_logger, _current.Own?.TargetCertificate.Subject, _current.Own?.TargetCertificate.NotAfter);
+                TlsLog.CertificateChanged(_logger, _current.CertificateContext?.TargetCertificate.Subject, _current.CertificateContext?.TargetCertificate.NotAfter);
             }
         }
         catch (Exception e) // the user's selector callbacks can throw anything
         {
-            if (found != _seen)
+            if (fingerprint != _lastFingerprint)
             {
                 TlsLog.CertificateUnusable(_logger, e.Message);
             }
         }
 
-        _seen = found;
+        _lastFingerprint = fingerprint;
     }
 }

@@ -6,18 +6,18 @@ using System.Text;
 namespace Gossip.Transport;
 
 /// <summary>The certificates of a node, and the authorities that it trusts.</summary>
-/// <param name="Own">The certificate of the node with its intermediate certificates; null for a node that only dials and has no certificate.</param>
+/// <param name="CertificateContext">The certificate of the node with its intermediate certificates; null for a node that only dials and has no certificate.</param>
 /// <param name="Authorities">The trusted authorities; empty if the platform's authorities are used.</param>
-internal sealed record TlsCredentials(SslStreamCertificateContext? Own, X509Certificate2Collection Authorities)
+internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateContext, X509Certificate2Collection Authorities)
 {
-    private const string PemMark = "-----BEGIN ";
+    private const string PemPrefix = "-----BEGIN ";
 
     /// <exception cref="CryptographicException">A certificate, a key or a password is wrong. The message names the option.</exception>
     public static TlsCredentials Load(TlsMaterial material, string? password)
     {
-        X509Certificate2Collection between = [];
-        var own = material.Certificate ?? (material.CertificateFile is { } file ? Attempt(nameof(TlsOptions.CertificateFile), () => Read(file, material.KeyFile, password, between)) : null);
-        if (own is { HasPrivateKey: false })
+        X509Certificate2Collection intermediates = [];
+        var leaf = material.Certificate ?? (material.CertificateFile is { } file ? ReadOption(nameof(TlsOptions.CertificateFile), () => Read(file, material.KeyFile, password, intermediates)) : null);
+        if (leaf is { HasPrivateKey: false })
         {
             throw new CryptographicException($"Tls.{nameof(TlsOptions.CertificateSelector)} returned a certificate without its private key. Load the certificate together with its key.");
         }
@@ -25,55 +25,55 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? Own, X509Cert
         X509Certificate2Collection authorities = [.. material.Authorities ?? []];
         if (material.AuthoritiesFile is { } roots)
         {
-            Attempt(nameof(TlsOptions.AuthoritiesFile), () =>
+            ReadOption(nameof(TlsOptions.AuthoritiesFile), () =>
             {
-                var selected = authorities.Count;
+                var countBeforeImport = authorities.Count;
                 authorities.ImportFromPem(Text(roots));
-                return authorities.Count > selected ? authorities : throw new CryptographicException("the file contains no certificate in PEM format.");
+                return authorities.Count > countBeforeImport ? authorities : throw new CryptographicException("the file contains no certificate in PEM format.");
             });
         }
 
-        between.AddRange(authorities);
-        return new TlsCredentials(own is null ? null : SslStreamCertificateContext.Create(own, between, offline: true), authorities);
+        intermediates.AddRange(authorities);
+        return new TlsCredentials(leaf is null ? null : SslStreamCertificateContext.Create(leaf, intermediates, offline: true), authorities);
     }
 
-    private static X509Certificate2 Read(byte[] certificate, byte[]? key, string? password, X509Certificate2Collection between)
+    private static X509Certificate2 Read(byte[] certificate, byte[]? key, string? password, X509Certificate2Collection intermediates)
     {
         var text = Text(certificate);
-        if (!text.Contains(PemMark, StringComparison.Ordinal))
+        if (!text.Contains(PemPrefix, StringComparison.Ordinal))
         {
-            between.AddRange(X509CertificateLoader.LoadPkcs12Collection(certificate, password));
-            var own = between.FirstOrDefault(static one => one.HasPrivateKey) ?? throw new CryptographicException("the file contains no private key.");
-            between.Remove(own);
-            return own;
+            intermediates.AddRange(X509CertificateLoader.LoadPkcs12Collection(certificate, password));
+            var leaf = intermediates.FirstOrDefault(static candidate => candidate.HasPrivateKey) ?? throw new CryptographicException("the file contains no private key.");
+            intermediates.Remove(leaf);
+            return leaf;
         }
 
-        between.ImportFromPem(text);
-        if (between.Count > 0)
+        intermediates.ImportFromPem(text);
+        if (intermediates.Count > 0)
         {
-            between.RemoveAt(0); // the certificate of the node itself
+            intermediates.RemoveAt(0); // the certificate of the node itself
         }
 
         var keyText = key is null ? text : Text(key);
-        var pair = password is null ? X509Certificate2.CreateFromPem(text, keyText) : X509Certificate2.CreateFromEncryptedPem(text, keyText, password);
-        return OperatingSystem.IsWindows() ? Stored(pair) : pair;
+        var certificateWithKey = password is null ? X509Certificate2.CreateFromPem(text, keyText) : X509Certificate2.CreateFromEncryptedPem(text, keyText, password);
+        return OperatingSystem.IsWindows() ? ImportIntoKeyStore(certificateWithKey) : certificateWithKey;
     }
 
     /// <summary>
     /// Imports the key into the operating system's key store, because TLS on Windows does not accept a key that exists only in the memory of the
     /// process.
     /// </summary>
-    private static X509Certificate2 Stored(X509Certificate2 pair)
+    private static X509Certificate2 ImportIntoKeyStore(X509Certificate2 certificateWithKey)
     {
-        using (pair)
+        using (certificateWithKey)
         {
-            return X509CertificateLoader.LoadPkcs12(pair.Export(X509ContentType.Pkcs12), null);
+            return X509CertificateLoader.LoadPkcs12(certificateWithKey.Export(X509ContentType.Pkcs12), null);
         }
     }
 
     private static string Text(byte[] file) => Encoding.Latin1.GetString(file);
 
-    private static T Attempt<T>(string option, Func<T> read)
+    private static T ReadOption<T>(string option, Func<T> read)
     {
         try
         {

@@ -12,14 +12,14 @@ namespace Gossip.Transport;
 internal sealed class TlsIntroduction(SslStream stream, NodeEndpoint remote, NodeId self, TlsVerdict verdict, CertificateCheck check)
 {
     private const int VerdictSize = sizeof(TlsVerdict);
-    private const int MaxSubject = 200;
+    private const int MaxSubjectLength = 200;
 
     private X509Certificate2? Certificate => stream.RemoteCertificate as X509Certificate2;
 
     /// <summary>Runs the introduction on the side that dialled.</summary>
     /// <returns>The id of the other node.</returns>
     /// <exception cref="TlsRefusedException">One side refused the certificate of the other.</exception>
-    public async Task<NodeId> DialledAsync(CancellationToken cancellationToken)
+    public async Task<NodeId> RunAsClientAsync(CancellationToken cancellationToken)
     {
         var hello = new byte[NodeId.Size];
         self.Write(hello);
@@ -27,46 +27,46 @@ internal sealed class TlsIntroduction(SslStream stream, NodeEndpoint remote, Nod
 
         var answer = new byte[VerdictSize + NodeId.Size];
         await stream.ReadExactlyAsync(answer, cancellationToken).ConfigureAwait(false);
-        CheckTheirs((TlsVerdict)answer[0]);
+        EnsureAcceptedByPeer((TlsVerdict)answer[0]);
         var peer = NodeId.Read(answer.AsSpan(VerdictSize));
-        var mine = On(peer);
-        await stream.WriteAsync(new[] { (byte)mine }, cancellationToken).ConfigureAwait(false);
-        return CheckMine(mine, peer);
+        var localVerdict = GetVerdict(peer);
+        await stream.WriteAsync(new[] { (byte)localVerdict }, cancellationToken).ConfigureAwait(false);
+        return EnsurePeerAccepted(localVerdict, peer);
     }
 
     /// <summary>Runs the introduction on the side that accepted the connection.</summary>
-    /// <inheritdoc cref="DialledAsync"/>
-    public async Task<NodeId> AcceptedAsync(CancellationToken cancellationToken)
+    /// <inheritdoc cref="RunAsClientAsync"/>
+    public async Task<NodeId> RunAsServerAsync(CancellationToken cancellationToken)
     {
         var hello = new byte[NodeId.Size];
         await stream.ReadExactlyAsync(hello, cancellationToken).ConfigureAwait(false);
         var peer = NodeId.Read(hello);
-        var mine = On(peer);
+        var localVerdict = GetVerdict(peer);
 
         var answer = new byte[VerdictSize + NodeId.Size];
-        answer[0] = (byte)mine;
+        answer[0] = (byte)localVerdict;
         self.Write(answer.AsSpan(VerdictSize));
         await stream.WriteAsync(answer, cancellationToken).ConfigureAwait(false);
-        CheckMine(mine, peer);
+        EnsurePeerAccepted(localVerdict, peer);
 
         await stream.ReadExactlyAsync(answer.AsMemory(0, VerdictSize), cancellationToken).ConfigureAwait(false);
-        CheckTheirs((TlsVerdict)answer[0]);
+        EnsureAcceptedByPeer((TlsVerdict)answer[0]);
         return peer;
     }
 
-    private TlsVerdict On(NodeId peer) =>
+    private TlsVerdict GetVerdict(NodeId peer) =>
         verdict != TlsVerdict.Accepted ? verdict
-        : !peer.IsNone && check.IsFor(Certificate, peer) ? TlsVerdict.Accepted
+        : !peer.IsNone && check.IsValidForNode(Certificate, peer) ? TlsVerdict.Accepted
         : TlsVerdict.WrongNode;
 
-    private NodeId CheckMine(TlsVerdict mine, NodeId peer) => mine == TlsVerdict.Accepted ? peer
-        : throw TlsRefusedException.CertificateRefused(remote, mine, Certificate is { } shown ? $"{UntrustedText.Clean(shown.Subject, MaxSubject)}, valid until {shown.NotAfter.ToUniversalTime():u}, presented by node {peer}" : null);
+    private NodeId EnsurePeerAccepted(TlsVerdict localVerdict, NodeId peer) => localVerdict == TlsVerdict.Accepted ? peer
+        : throw TlsRefusedException.CertificateRefused(remote, localVerdict, Certificate is { } presented ? $"{UntrustedText.Clean(presented.Subject, MaxSubjectLength)}, valid until {presented.NotAfter.ToUniversalTime():u}, presented by node {peer}" : null);
 
-    private void CheckTheirs(TlsVerdict theirs)
+    private void EnsureAcceptedByPeer(TlsVerdict remoteVerdict)
     {
-        if (theirs != TlsVerdict.Accepted)
+        if (remoteVerdict != TlsVerdict.Accepted)
         {
-            throw TlsRefusedException.OwnCertificateRefused(remote, theirs);
+            throw TlsRefusedException.OwnCertificateRefused(remote, remoteVerdict);
         }
     }
 }

@@ -9,7 +9,7 @@ internal sealed class TlsLink(SslStream stream, Socket socket, NodeEndpoint remo
 {
     public NodeEndpoint RemoteEndpoint => remote;
 
-    public NodeId Peer => peer;
+    public NodeId RemoteNode => peer;
 
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) => stream.ReadAsync(buffer, cancellationToken);
 

@@ -28,63 +28,63 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
     /// <summary>The id of this node, which <see cref="TlsIntroduction"/> sends to the other side. Set it before the first connection.</summary>
     public NodeId Self { get; set; }
 
-    public ILinkOpening Dial(NodeEndpoint peer) => new Dialling(this, peer);
+    public ILinkOpening Dial(NodeEndpoint peer) => new DialledOpening(this, peer);
 
-    public ILinkOpening Accept(Socket socket) => new Accepted(this, socket);
+    public ILinkOpening Accept(Socket socket) => new AcceptedOpening(this, socket);
 
     [SuppressMessage("Security", "CA5359", Justification = "The certificate is checked right after the handshake, before any data of the cluster is sent or read.")]
     private async ValueTask<IByteLink> OpenAsync(Socket socket, bool isDialled, CancellationToken cancellationToken)
     {
-        var below = new TlsSocketStream(socket);
+        var socketStream = new TlsSocketStream(socket);
         var credentials = _credentials.Current;
         var verdict = TlsVerdict.Missing;
-        var stream = new SslStream(below, leaveInnerStreamOpen: false, (sender, certificate, chain, errors) =>
+        var stream = new SslStream(socketStream, leaveInnerStreamOpen: false, (sender, certificate, chain, errors) =>
         {
             verdict = _check.Check(sender, certificate as X509Certificate2, chain, errors, isDialled || options.RequireClientCertificate);
             return true;
         });
         try
         {
-            await (isDialled ? DialAsync(stream, credentials, cancellationToken) : AcceptAsync(stream, credentials, cancellationToken)).ConfigureAwait(false);
+            await (isDialled ? AuthenticateAsClientAsync(stream, credentials, cancellationToken) : AuthenticateAsServerAsync(stream, credentials, cancellationToken)).ConfigureAwait(false);
             if (stream.NegotiatedApplicationProtocol != Protocol)
             {
                 throw new AuthenticationException("the other side speaks TLS, but is not a gossip node");
             }
 
-            var introduction = new TlsIntroduction(stream, below.Remote, Self, verdict, _check);
-            var peer = await (isDialled ? introduction.DialledAsync(cancellationToken) : introduction.AcceptedAsync(cancellationToken)).ConfigureAwait(false);
-            return new TlsLink(stream, socket, below.Remote, peer);
+            var introduction = new TlsIntroduction(stream, socketStream.Remote, Self, verdict, _check);
+            var peer = await (isDialled ? introduction.RunAsClientAsync(cancellationToken) : introduction.RunAsServerAsync(cancellationToken)).ConfigureAwait(false);
+            return new TlsLink(stream, socket, socketStream.Remote, peer);
         }
         catch (Exception e)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw e is AuthenticationException ? TlsRefusedException.Failed(below.Remote, e) : e;
+            throw e is AuthenticationException ? TlsRefusedException.HandshakeFailed(socketStream.Remote, e) : e;
         }
     }
 
-    private Task DialAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) => stream.AuthenticateAsClientAsync(
+    private Task AuthenticateAsClientAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) => stream.AuthenticateAsClientAsync(
         new SslClientAuthenticationOptions
         {
             TargetHost = options.PeerName ?? "",
             ApplicationProtocols = [Protocol],
-            ClientCertificateContext = credentials.Own,
-            CertificateChainPolicy = _check.Policy(credentials),
+            ClientCertificateContext = credentials.CertificateContext,
+            CertificateChainPolicy = _check.CreateChainPolicy(credentials),
             AllowTlsResume = false, // a resumed session skips the certificate check, and the certificate may have become invalid
         },
         cancellationToken);
 
-    private Task AcceptAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) => stream.AuthenticateAsServerAsync(
+    private Task AuthenticateAsServerAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) => stream.AuthenticateAsServerAsync(
         new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = credentials.Own,
+            ServerCertificateContext = credentials.CertificateContext,
             ClientCertificateRequired = true, // requests a certificate; the verdict after the handshake decides whether one is required
             ApplicationProtocols = [Protocol],
-            CertificateChainPolicy = _check.Policy(credentials),
+            CertificateChainPolicy = _check.CreateChainPolicy(credentials),
             AllowTlsResume = false,
         },
         cancellationToken);
 
-    private sealed class Dialling(TlsLinks links, NodeEndpoint peer) : ILinkOpening
+    private sealed class DialledOpening(TlsLinks links, NodeEndpoint peer) : ILinkOpening
     {
         public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
         {
@@ -95,7 +95,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
             }
             catch (OperationCanceledException)
             {
-                throw TlsRefusedException.Silent(peer); // TCP connected, but the handshake did not finish in time
+                throw TlsRefusedException.HandshakeTimedOut(peer); // TCP connected, but the handshake did not finish in time
             }
         }
 
@@ -105,7 +105,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
         }
     }
 
-    private sealed class Accepted(TlsLinks links, Socket socket) : ILinkOpening
+    private sealed class AcceptedOpening(TlsLinks links, Socket socket) : ILinkOpening
     {
         public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => links.OpenAsync(socket, isDialled: false, cancellationToken);
 

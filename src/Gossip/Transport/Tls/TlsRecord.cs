@@ -13,22 +13,22 @@ internal static class TlsRecord
     private const byte MajorVersion = 3;
 
     /// <summary>The reply of a node with TLS to a peer without TLS: the fatal alert <c>unexpected_message</c>.</summary>
-    public static ReadOnlyMemory<byte> Refusal { get; } = new byte[] { Alert, MajorVersion, 3, 0, 2, 2, 10 };
+    public static ReadOnlyMemory<byte> UnexpectedMessageAlert { get; } = new byte[] { Alert, MajorVersion, 3, 0, 2, 2, 10 };
 
     /// <summary>The reply of a node without TLS to a peer that starts a handshake. It is plain text, for people who test the port with a tool.</summary>
-    public static ReadOnlyMemory<byte> NoTls { get; } = "This gossip node speaks no TLS.\n"u8.ToArray();
+    public static ReadOnlyMemory<byte> NoTlsReply { get; } = "This gossip node speaks no TLS.\n"u8.ToArray();
 
     /// <summary>Whether the bytes can be the start of a record, but are too few to decide.</summary>
-    public static bool MayBegin(ReadOnlySpan<byte> bytes) => bytes.Length < HeaderSize && bytes is [Alert or Handshake, ..];
+    public static bool IsPartialHeader(ReadOnlySpan<byte> bytes) => bytes.Length < HeaderSize && bytes is [Alert or Handshake, ..];
 
     /// <summary>Whether the record starts a handshake. Any other record is the peer's response to bytes from this node, and needs no reply.</summary>
-    public static bool IsHello(ReadOnlySpan<byte> record) => record is [Handshake, ..];
+    public static bool IsHandshake(ReadOnlySpan<byte> record) => record is [Handshake, ..];
 
-    public static bool Begins(ReadOnlySpan<byte> bytes) => bytes is [Alert or Handshake, MajorVersion, _, _, _, ..];
+    public static bool StartsWithHeader(ReadOnlySpan<byte> bytes) => bytes is [Alert or Handshake, MajorVersion, _, _, _, ..];
 
     /// <summary>
     /// Whether the bytes are a TLS record rather than the expected gossip frame. A frame's length prefix can look like the start of a record. The two are told
     /// apart by the packet's magic byte, which follows the prefix.
     /// </summary>
-    public static bool BeginsInPlaceOfFrame(ReadOnlySpan<byte> bytes) => Begins(bytes) && bytes[3..] is not [0, PacketHeader.Magic, ..];
+    public static bool IsRecordInsteadOfFrame(ReadOnlySpan<byte> bytes) => StartsWithHeader(bytes) && bytes[3..] is not [0, PacketHeader.Magic, ..];
 }

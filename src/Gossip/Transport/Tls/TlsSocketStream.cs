@@ -7,7 +7,7 @@ namespace Gossip.Transport;
 /// <summary>The socket stream that TLS runs on. It checks the first bytes received, so that a peer without TLS is recognised at once.</summary>
 internal sealed class TlsSocketStream : NetworkStream
 {
-    private bool _heard;
+    private bool _hasStartedReading;
 
     public TlsSocketStream(Socket socket)
         : base(socket, ownsSocket: true)
@@ -27,18 +27,18 @@ internal sealed class TlsSocketStream : NetworkStream
     public NodeEndpoint Remote { get; }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _heard || buffer.Length < TlsRecord.HeaderSize ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
+        _hasStartedReading || buffer.Length < TlsRecord.HeaderSize ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
 
     private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        _heard = true;
+        _hasStartedReading = true;
         var count = await this.ReadAtLeastAsync(buffer, TlsRecord.HeaderSize, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
-        if (count == 0 || TlsRecord.Begins(buffer.Span[..count]))
+        if (count == 0 || TlsRecord.StartsWithHeader(buffer.Span[..count]))
         {
             return count;
         }
 
-        await WriteAsync(TlsRecord.Refusal, cancellationToken).ConfigureAwait(false);
-        throw TlsRefusedException.NoTlsThere(Remote);
+        await WriteAsync(TlsRecord.UnexpectedMessageAlert, cancellationToken).ConfigureAwait(false);
+        throw TlsRefusedException.RemoteHasNoTls(Remote);
     }
 }

@@ -13,7 +13,7 @@ internal enum TlsVerdict : byte
     Untrusted = 3,
 
     /// <summary>The certificate has expired, or is not valid yet.</summary>
-    OutOfTime = 4,
+    NotTimeValid = 4,
 
     /// <summary>The certificate is not valid for both servers and clients.</summary>
     WrongUsage = 5,

@@ -34,12 +34,12 @@ internal sealed class WebDialer : IDisposable
     public void Dispose() => _client.Dispose();
 
     private async ValueTask<IByteLink> OpenAsync(NodeEndpoint peer, CancellationToken cancellationToken) =>
-        peer.Web!.IsWebSocket ? await OpenSocketAsync(peer, cancellationToken).ConfigureAwait(false) : await OpenSessionAsync(peer, cancellationToken).ConfigureAwait(false);
+        peer.Web!.IsWebSocket ? await OpenWebSocketAsync(peer, cancellationToken).ConfigureAwait(false) : await OpenHttpSessionAsync(peer, cancellationToken).ConfigureAwait(false);
 
-    private Task<HttpLink> OpenSessionAsync(NodeEndpoint peer, CancellationToken cancellationToken) =>
-        HttpLink.OpenAsync(new HttpExchange(_client, peer.Web!.Requests, _token, _time), peer, _time, cancellationToken);
+    private Task<HttpLink> OpenHttpSessionAsync(NodeEndpoint peer, CancellationToken cancellationToken) =>
+        HttpLink.OpenAsync(new HttpExchange(_client, peer.Web!.HttpUri, _token, _time), peer, _time, cancellationToken);
 
-    private async ValueTask<IByteLink> OpenSocketAsync(NodeEndpoint peer, CancellationToken cancellationToken)
+    private async ValueTask<IByteLink> OpenWebSocketAsync(NodeEndpoint peer, CancellationToken cancellationToken)
     {
         var socket = new ClientWebSocket();
         try
@@ -61,7 +61,7 @@ internal sealed class WebDialer : IDisposable
             if (status == HttpStatusCode.UpgradeRequired)
             {
                 // A proxy removed the upgrade headers before the request reached the node. Fall back to plain HTTP requests.
-                return await OpenSessionAsync(peer, cancellationToken).ConfigureAwait(false);
+                return await OpenHttpSessionAsync(peer, cancellationToken).ConfigureAwait(false);
             }
 
             if (status is >= HttpStatusCode.OK)

@@ -13,7 +13,7 @@ internal sealed class WebTokens(string? expected)
     private readonly byte[]? _expected = expected is null ? null : Hash(expected);
 
     /// <summary>Whether requests need a token.</summary>
-    public bool AreAskedFor => _expected is not null;
+    public bool IsRequired => _expected is not null;
 
     /// <summary>Whether a token has a valid length and only the characters that RFC 6750 allows. Other characters could be altered in transit.</summary>
     public static bool IsValid(string token) =>
@@ -23,7 +23,7 @@ internal sealed class WebTokens(string? expected)
     /// Checks the <c>Authorization</c> header of a request. Returns true if the token is right or none is required, and false if it is wrong. Returns null if a
     /// token is required, but the header has no bearer token or is too long.
     /// </summary>
-    public bool? Accept(string? authorization)
+    public bool? Validate(string? authorization)
     {
         if (_expected is null)
         {

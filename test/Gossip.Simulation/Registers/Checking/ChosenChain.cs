@@ -63,14 +63,14 @@ internal sealed class ChosenChain
         {
             if (!Lineage.IsNone && !value.Lineage.Succeeds(Lineage))
             {
-                throw new ViolationException(Rule, $"{value.Lineage} decides beside {Lineage}: {position} in ballot {ballot} of {register}, by {string.Join(' ', voters)} of {value.Configuration}, sealed {value.Next}");
+                throw new ViolationException(Rule, $"{value.Lineage} decides beside {Lineage}: {position} in ballot {ballot} of {register}, by {string.Join(' ', voters)} of {value.Configuration}, sealed {value.NextConfiguration}");
             }
 
             Lineage = value.Lineage;
             _configurations.Clear();
         }
 
-        if (value.Next is { } next)
+        if (value.NextConfiguration is { } next)
         {
             if (_configurations.TryGetValue(next.Epoch, out var other) && !other.Equals(next))
             {
@@ -78,7 +78,7 @@ internal sealed class ChosenChain
             }
 
             _configurations[next.Epoch] = next;
-            Choose(value.Lineage, value.Open().Position, $"to open epoch {next.Epoch}");
+            Choose(value.Lineage, value.OpenNextEpoch().Position, $"to open epoch {next.Epoch}");
         }
     }
 

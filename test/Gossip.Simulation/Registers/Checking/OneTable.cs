@@ -17,6 +17,6 @@ internal static class OneTable
     {
         Version = Of(table.Version),
         Rows = table.Rows.ToImmutableSortedDictionary(row => row.Key, row => row.Value with { Stamp = Of(row.Value.Stamp) }, StringComparer.Ordinal),
-        Bytes = table.Bytes,
+        SizeInBytes = table.SizeInBytes,
     };
 }

@@ -188,7 +188,7 @@ internal static class TableHistoryCheck
                 throw new ViolationException(Causality, $"{operation} saw what {maker} made later");
             }
 
-            if (operation.IsAnswered && operation.Result.Outcome == TableOutcome.Lost && operation.Kind is TableOperationKind.Insert or TableOperationKind.Update)
+            if (operation.IsAnswered && operation.Result.Outcome == TableOutcome.Conflict && operation.Kind is TableOperationKind.Insert or TableOperationKind.Update)
             {
                 CheckLost(operation, makers);
             }
@@ -198,7 +198,7 @@ internal static class TableHistoryCheck
     /// <summary>Checks that each write that lost has another write that won.</summary>
     private static void CheckLost(TableOperation loser, Dictionary<int, TableOperation> makers)
     {
-        if (!loser.IsAnswered || loser.Result.Outcome != TableOutcome.Lost)
+        if (!loser.IsAnswered || loser.Result.Outcome != TableOutcome.Conflict)
         {
             return;
         }

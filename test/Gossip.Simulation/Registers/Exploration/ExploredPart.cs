@@ -46,7 +46,7 @@ internal sealed class ExploredAcceptor(Plant plant, AcceptorId self) : ExploredP
     public void RestartFromCheckpoint()
     {
         Restart();
-        var checkpoint = Port.Acceptor.Checkpoint();
+        var checkpoint = Port.Acceptor.CreateCheckpoint();
         _log.Clear();
         _log.Add(checkpoint);
         _durable = 1;

@@ -121,7 +121,7 @@ internal sealed class ExploredWorld
         foreach (var seat in seats)
         {
             var acceptor = new ExploredAcceptor(plant, seat);
-            acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.Id(default), To = seat });
+            acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = seat });
             acceptors.Add((acceptor, acceptor.Hash()));
         }
 
@@ -129,7 +129,7 @@ internal sealed class ExploredWorld
         var world = new ExploredWorld(bounds, acceptors.ToImmutable(), [.. proposers], [], ImmutableDictionary<(long, Ballot, Position), int>.Empty, ImmutableDictionary<long, RegisterValue>.Empty.Add(0, opening));
         for (var i = 0; i < bounds.Proposers; i++)
         {
-            world = world.Touch(i, proposer => proposer.Follow(0, opening.Id(default), opening.Configuration, opening));
+            world = world.Touch(i, proposer => proposer.Follow(0, opening.GetRegisterId(default), opening.Configuration, opening));
         }
 
         return world;
@@ -213,11 +213,11 @@ internal sealed class ExploredWorld
         action(part.Proposer);
         while (true)
         {
-            if (part.Proposer.Waiting == 0 && part.Asked < _left.Operations)
+            if (part.Proposer.WaitingCount == 0 && part.Asked < _left.Operations)
             {
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
                 var change = new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text);
-                part.Proposer.Submit(0, part.Asked, change, long.MaxValue, insist: true);
+                part.Proposer.Submit(0, part.Asked, change, long.MaxValue, takeOver: true);
             }
             else if (part.Proposer.NextDeadline <= 1)
             {
@@ -255,9 +255,9 @@ internal sealed class ExploredWorld
         var votes = _votes.SetItem(key, voters);
         var isChosen = System.Numerics.BitOperations.PopCount((uint)voters) >= value.Configuration.Majority;
         var chosen = isChosen ? Choose(_chosen, value) : _chosen;
-        if (isChosen && value.Next is not null)
+        if (isChosen && value.NextConfiguration is not null)
         {
-            chosen = Choose(chosen, value.Open());
+            chosen = Choose(chosen, value.OpenNextEpoch());
         }
 
         return new ExploredWorld(_left, _acceptors, _proposers, _messages, votes, chosen);

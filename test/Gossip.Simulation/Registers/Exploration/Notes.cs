@@ -23,7 +23,7 @@ internal sealed class Notes(ImmutableArray<string> texts) : IRegisterState, IReg
 
     public long Height => Texts.Length;
 
-    public ReadOnlyMemory<byte> Succeed(long above) => Encoding.ASCII.GetBytes(string.Join('+', Texts));
+    public ReadOnlyMemory<byte> CreateSuccessorChange(long above) => Encoding.ASCII.GetBytes(string.Join('+', Texts));
 
     public ReadOnlyMemory<byte> Save() => Encoding.ASCII.GetBytes(string.Join(Separator, Texts));
 

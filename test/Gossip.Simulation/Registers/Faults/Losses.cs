@@ -121,7 +121,7 @@ internal sealed class Losses(RegisterWorld world)
     {
         if (!world.Run(time, condition))
         {
-            throw new ViolationException(Rule, $"{otherwise}: {string.Join("; ", world.Nodes.Select(node => $"{node.Index} up {node.IsUp} of {node.Engine.Lineage}: {node.Engine.Diagnosis(node.Clock.Now)}"))}");
+            throw new ViolationException(Rule, $"{otherwise}: {string.Join("; ", world.Nodes.Select(node => $"{node.Index} up {node.IsUp} of {node.Engine.Lineage}: {node.Engine.DescribeUnavailability(node.Clock.Now)}"))}");
         }
     }
 }

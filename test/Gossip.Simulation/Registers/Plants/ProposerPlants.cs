@@ -12,15 +12,15 @@ internal sealed class UnchosenSeal : Plant
     public override IEnumerable<AcceptorRequest> Send(AcceptorRequest request)
     {
         yield return request;
-        if (request is not Accept accept || request.Register.Epoch == 0 || !_values.TryGetValue(accept.Delta.Base, out var held) || accept.Delta.From(held) is not { Next: { } next } sealedValue)
+        if (request is not Accept accept || request.Register.Epoch == 0 || !_values.TryGetValue(accept.Delta.Base, out var held) || accept.Delta.ApplyTo(held) is not { NextConfiguration: { } next } sealedValue)
         {
             yield break;
         }
 
-        var opening = sealedValue.Open();
+        var opening = sealedValue.OpenNextEpoch();
         foreach (var acceptor in next.Acceptors)
         {
-            yield return new Install(Ballot.None, opening) { Register = opening.Id(default), To = acceptor, Tag = request.Tag };
+            yield return new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = acceptor, Tag = request.Tag };
         }
     }
 

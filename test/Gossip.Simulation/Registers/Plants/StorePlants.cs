@@ -39,7 +39,7 @@ internal sealed class ForgottenPromises : Plant
         {
             if (record is not PromiseRecord)
             {
-                base.Replay(record is AcceptRecord accept ? accept with { Next = Ballot.None } : record);
+                base.Replay(record is AcceptRecord accept ? accept with { NextBallot = Ballot.None } : record);
             }
         }
     }

@@ -42,7 +42,7 @@ internal sealed class WrongBase : Plant
                 state = state.Apply(change.Body.Span, out _);
             }
 
-            var forged = new RegisterValue { Lineage = held.Lineage, Configuration = held.Configuration, Next = held.Next, Position = news.After, Sessions = held.Sessions, State = state };
+            var forged = new RegisterValue { Lineage = held.Lineage, Configuration = held.Configuration, NextConfiguration = held.NextConfiguration, Position = news.After, Sessions = held.Sessions, State = state };
             return base.Handle(accept with { Delta = ValueDelta.Of(forged) }, out reply);
         }
     }
@@ -58,7 +58,7 @@ internal sealed class ForgottenSeal : Plant
         public override AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)
         {
             var record = base.Handle(request, out reply);
-            if (Acceptor.Value is { Next: not null } held && reply is Promise promise && held.Configuration.Epoch > 0)
+            if (Acceptor.Value is { NextConfiguration: not null } held && reply is Promise promise && held.Configuration.Epoch > 0)
             {
                 reply = promise with { Delta = ValueDelta.Of(Unsealed.Of(held)) };
             }
@@ -86,7 +86,7 @@ internal sealed class SealedRead : Plant
             }
 
             var record = base.Handle(request, out reply);
-            if (Acceptor is { IsVoter: true, Value.Next: not null })
+            if (Acceptor is { IsVoter: true, Value.NextConfiguration: not null })
             {
                 _last = (Acceptor.Register, Acceptor.AcceptedBallot, Unsealed.Of(Acceptor.Value));
             }
@@ -143,7 +143,7 @@ internal sealed class ServedTooEarly : Plant
 
             var value = new RegisterValue
             {
-                Lineage = new Lineage(request.Register.Register, Guid.Empty, 0),
+                Lineage = new Lineage(request.Register.Id, Guid.Empty, 0),
                 Configuration = epoch.Configuration,
                 Position = Position.Origin(epoch.Configuration.Acceptors), // that of an empty register
                 Sessions = Sessions.None,

@@ -39,7 +39,7 @@ internal sealed partial class RegisterNode
                 : new BootstrapPlan(BootstrapKind.Listed, Founders),
             IsDurable = IsDurable,
             Zone = $"{(char)('a' + (Index % Zones))}",
-            Boots = Life,
+            OpenCount = Life,
             RandomSeed = world.Random.NextUInt64(),
             ProposerTiming = Timing,
             BootstrapTiming = world.Setup.Founding,

@@ -169,7 +169,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         world.Count(!wasFounding && _isFounding, Happening.RivalFounding);
         if (Proposer.IsReconfiguring)
         {
-            world.Target(Proposer.Target);
+            world.Target(Proposer.NextVoters);
         }
 
         Drain();
@@ -324,14 +324,14 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             throw new ViolationException("codec", $"an answer of {bytes.Length} bytes cannot be read");
         }
 
-        var waiting = Engine.Waiting;
+        var waiting = Engine.WaitingCount;
         Call((engine, now) => engine.OnAnswer(now, from, answer));
-        if (answer.Verdict == Verdict.Void && Engine.Waiting < waiting)
+        if (answer.Verdict == Verdict.Stale && Engine.WaitingCount < waiting)
         {
             throw new ViolationException("void", $"{answer.Id} is void, although its client waits for it");
         }
 
-        world.Count(answer.Delta is not null && Engine.Waiting < waiting, Happening.ReadByRound);
+        world.Count(answer.Delta is not null && Engine.WaitingCount < waiting, Happening.ReadByRound);
     }
 
     private void ScheduleTick()

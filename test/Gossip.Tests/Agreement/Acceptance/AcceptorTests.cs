@@ -39,7 +39,7 @@ public sealed class AcceptorTests
         var accept = Accept(At(2, 1), Opening, "x");
 
         Assert.IsType<Accepted>(Ask(accept));
-        Assert.Equal(accept.Next, Acceptor.PromisedBallot);
+        Assert.Equal(accept.NextBallot, Acceptor.PromisedBallot);
         Assert.IsType<Accepted>(Ask(accept));
         Assert.Equal("x", AgreementCluster.Text(Acceptor.Value));
         Assert.IsType<Rejected>(Ask(new Prepare(At(2, 2), Opening.Position)));
@@ -64,7 +64,7 @@ public sealed class AcceptorTests
     {
         var accept = Accept(At(2, 1), Opening, "x");
 
-        Assert.Equal(Position.Nowhere, Assert.IsType<NeedsBase>(Ask(accept with { Delta = accept.Delta with { After = After(Opening, "y").Position } })).Held);
+        Assert.Equal(Position.None, Assert.IsType<NeedsBase>(Ask(accept with { Delta = accept.Delta with { After = After(Opening, "y").Position } })).Held);
     }
 
     [Fact]
@@ -83,14 +83,14 @@ public sealed class AcceptorTests
         var newcomer = _cluster[3];
         foreach (var request in new AcceptorRequest[] { new Prepare(At(1, 1), Opening.Position), Accept(At(1, 1), Opening, "x"), new Query(Opening.Position, WantsDelta: true) })
         {
-            Assert.Null(newcomer.Handle(request with { Register = Opening.Id(default), To = newcomer.Self }, out var reply));
+            Assert.Null(newcomer.Handle(request with { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var reply));
             Assert.False(Assert.IsType<Absent>(reply).IsOtherStore);
         }
 
-        newcomer.Handle(new Stage(Ballot.None, Opening) { Register = Opening.Id(default), To = newcomer.Self }, out var staged);
+        newcomer.Handle(new Stage(Ballot.None, Opening) { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var staged);
         Assert.Equal(Opening.Position, Assert.IsType<Staged>(staged).Position);
         Assert.Null(newcomer.Value);
-        newcomer.Handle(new Query(Opening.Position, WantsDelta: true) { Register = Opening.Id(default), To = newcomer.Self }, out var still);
+        newcomer.Handle(new Query(Opening.Position, WantsDelta: true) { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var still);
         Assert.IsType<Absent>(still);
     }
 
@@ -99,7 +99,7 @@ public sealed class AcceptorTests
     {
         var other = new Acceptor(AgreementCluster.Id(1, store: 2));
 
-        other.Handle(new Prepare(At(1, 1), Opening.Position) { Register = Opening.Id(default), To = Acceptor.Self }, out var reply);
+        other.Handle(new Prepare(At(1, 1), Opening.Position) { Register = Opening.GetRegisterId(default), To = Acceptor.Self }, out var reply);
 
         Assert.True(Assert.IsType<Absent>(reply).IsOtherStore);
     }
@@ -107,13 +107,13 @@ public sealed class AcceptorTests
     [Fact]
     public void Acceptor_outside_the_next_epoch_redirects_requests_to_it()
     {
-        var opening = Sealed(Opening, 1, 2, 3).Open();
-        Ask(new Install(Ballot.None, opening), opening.Id(default));
+        var opening = Sealed(Opening, 1, 2, 3).OpenNextEpoch();
+        Ask(new Install(Ballot.None, opening), opening.GetRegisterId(default));
 
         var moved = Assert.IsType<Moved>(Ask(new Prepare(At(9, 1), Opening.Position)));
-        Assert.Equal((opening.Id(default), opening.Configuration), (moved.Register, moved.Configuration));
+        Assert.Equal((opening.GetRegisterId(default), opening.Configuration), (moved.Register, moved.Configuration));
         Assert.False(Acceptor.IsVoter);
-        Assert.IsType<Absent>(Ask(new Prepare(At(9, 1), opening.Position), opening.Id(default)));
+        Assert.IsType<Absent>(Ask(new Prepare(At(9, 1), opening.Position), opening.GetRegisterId(default)));
         Assert.IsType<Moved>(Ask(new Install(Ballot.None, Opening)));
         Assert.Equal(opening.Position, Acceptor.Value!.Position);
     }
@@ -123,7 +123,7 @@ public sealed class AcceptorTests
     {
         var foreign = new RegisterValue { Lineage = new Lineage(Guid.AllBitsSet, Guid.Empty, 0), Configuration = Configuration.Of(9, _cluster.Ids), Position = Opening.Position, Sessions = Sessions.None, State = Notes.None };
 
-        Assert.IsType<Absent>(Ask(new Install(Ballot.None, foreign), foreign.Id(default)));
+        Assert.IsType<Absent>(Ask(new Install(Ballot.None, foreign), foreign.GetRegisterId(default)));
         Assert.Equal(Opening.Position, Acceptor.Value!.Position);
     }
 
@@ -174,7 +174,7 @@ public sealed class AcceptorTests
 
     private AcceptorReply Ask(AcceptorRequest request, RegisterId? register = null)
     {
-        if (Acceptor.Handle(request with { Register = register ?? Opening.Id(default), To = Acceptor.Self, Tag = 5 }, out var reply) is { } record)
+        if (Acceptor.Handle(request with { Register = register ?? Opening.GetRegisterId(default), To = Acceptor.Self, Tag = 5 }, out var reply) is { } record)
         {
             _log.Add(record);
         }

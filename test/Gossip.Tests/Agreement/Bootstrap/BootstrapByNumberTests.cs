@@ -16,9 +16,9 @@ public sealed class BootstrapByNumberTests
         var founding = Of(Founder(0, Expected(4, 5)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2)));
-        Assert.Contains("3 of 5 bootstrap nodes are present, 4 are needed; missing: 2 of at most 5 nodes", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("3 of 5 bootstrap nodes are present, 4 are needed; missing: 2 of at most 5 nodes", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
-        _now += Timing.Completeness.Ticks;
+        _now += Timing.MissingNodesTimeout.Ticks;
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
         Assert.Equal(5, founding.List!.Entries.Length);
     }
@@ -29,8 +29,8 @@ public sealed class BootstrapByNumberTests
         var founding = Of(Founder(0, Expected(2, 3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5))]));
-        Assert.Contains("127.0.0.1:7001 expects 3 of 5 nodes, but this node expects 2 of 3", founding.WaitsFor, StringComparison.Ordinal);
-        _now += Timing.Completeness.Ticks;
+        Assert.Contains("127.0.0.1:7001 expects 3 of 5 nodes, but this node expects 2 of 3", founding.WaitReason, StringComparison.Ordinal);
+        _now += Timing.MissingNodesTimeout.Ticks;
         Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5)), Peer(2, Expected(2, 3))])); // two majorities of different numbers need not have a node in common
     }
 
@@ -41,7 +41,7 @@ public sealed class BootstrapByNumberTests
 
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(2, 3), 1, 2)));
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(2, 3), 1, 2, 3)));
-        Assert.Contains("more than 3 nodes are present", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("more than 3 nodes are present", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class BootstrapByNumberTests
         var founding = Of(Founder(0, Expected(2, 3), isDurable: false));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(2, 3), 1)));
-        _now += Timing.Completeness.Ticks;
+        _now += Timing.MissingNodesTimeout.Ticks;
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(2, 3), 1)));
     }
 

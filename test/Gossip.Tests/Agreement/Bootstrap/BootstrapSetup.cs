@@ -56,7 +56,7 @@ internal static class BootstrapSetup
             BootstrapIndex = foundation.OwnIndex,
             InferredBootstrapList = foundation.InferredId,
             Expect = setup.Bootstrap.Expected,
-            ExpectOf = setup.Bootstrap.Of,
+            ExpectOf = setup.Bootstrap.MaxNodes,
         });
     }
 

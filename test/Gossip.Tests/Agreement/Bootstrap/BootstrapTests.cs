@@ -17,9 +17,9 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding));
-        Assert.Contains("1 of 3 bootstrap nodes are present, 2 are needed; missing: 127.0.0.1:7001, 127.0.0.1:7002", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("1 of 3 bootstrap nodes are present, 2 are needed; missing: 127.0.0.1:7001, 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
-        _now += Timing.Completeness.Ticks;
+        _now += Timing.MissingNodesTimeout.Ticks;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(3))));
         Assert.Equal(BootstrapStep.Create, Look(founding, isBound: true, Peer(1, Listed(3))));
     }
@@ -30,9 +30,9 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3), isDurable: false));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
-        Assert.Contains("missing: 127.0.0.1:7002", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("missing: 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
 
-        _now += Timing.Completeness.Ticks - 1;
+        _now += Timing.MissingNodesTimeout.Ticks - 1;
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
         _now++;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(3))));
@@ -47,8 +47,8 @@ public sealed class BootstrapTests
 
         Assert.Equal(BootstrapStep.Bind, Look(remembering, isBound: false, Peer(1, Listed(2))));
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(2))));
-        Assert.Contains("know a table from before its restart", founding.WaitsFor, StringComparison.Ordinal);
-        _now += Timing.Listening.Ticks;
+        Assert.Contains("know a table from before its restart", founding.WaitReason, StringComparison.Ordinal);
+        _now += Timing.VolatileStartDelay.Ticks;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(2))));
     }
 
@@ -57,7 +57,7 @@ public sealed class BootstrapTests
     {
         var founding = Of(Founder(0, Listed(3), isDurable: false));
         Look(founding, isBound: false, Peer(1, Listed(3)));
-        _now += Timing.Completeness.Ticks - 1;
+        _now += Timing.MissingNodesTimeout.Ticks - 1;
         Look(founding);
         _now++;
 
@@ -70,7 +70,7 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(4))));
-        Assert.Contains("127.0.0.1:7001 has different bootstrap nodes", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7001 has different bootstrap nodes", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: true, peers));
         _now += TimeSpan.FromHours(1).Ticks;
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: true, peers));
-        Assert.Contains("127.0.0.1:7005 knows an existing table", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7005 knows an existing table", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class BootstrapTests
         var second = Of(Founder(1, plan));
 
         Assert.Equal(BootstrapStep.Wait, Look(second, isBound: false, Peer(0, plan)));
-        Assert.Contains("127.0.0.1:7000 is creating the table", second.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7000 is creating the table", second.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(second));
         _now += Timing.DeveloperTimeout.Ticks;
         Assert.Equal(BootstrapStep.Bind, Look(second));

@@ -16,13 +16,13 @@ public sealed class InferredBootstrapListTests
         var founding = Of(0, 1, 2);
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2)));
-        _now += 10 * Timing.Completeness.Ticks; // a majority is never enough: the third node may have another list
+        _now += 10 * Timing.MissingNodesTimeout.Ticks; // a majority is never enough: the third node may have another list
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2)));
-        Assert.Contains("the first table needs all nodes listed in Seeds, and 127.0.0.1:7002 cannot be reached yet", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("the first table needs all nodes listed in Seeds, and 127.0.0.1:7002 cannot be reached yet", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(-1, founding.OwnIndex);
 
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peer(1, 0, 2), Peer(2, 0, 1)));
-        Assert.Equal((0, 3), (founding.OwnIndex, founding.Needed));
+        Assert.Equal((0, 3), (founding.OwnIndex, founding.RequiredCount));
     }
 
     [Fact]
@@ -31,8 +31,8 @@ public sealed class InferredBootstrapListTests
         var founding = Of(0, 1, 2);
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2), Peer(2, 3)));
-        Assert.Contains("127.0.0.1:7002 has different Seeds than this node", founding.WaitsFor, StringComparison.Ordinal);
-        Assert.Contains("Table.InitialNodes", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7002 has different Seeds than this node", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("Table.InitialNodes", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class InferredBootstrapListTests
     {
         var added = Of(3, 0, 1, 2);
         Assert.Equal(BootstrapStep.Wait, Look(added, Peer(0, 1, 2), Peer(1, 0, 2), Peer(2, 0, 1)));
-        Assert.Contains("the bootstrap nodes 127.0.0.1:7000, 127.0.0.1:7001, 127.0.0.1:7002 have not created the table yet", added.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("the bootstrap nodes 127.0.0.1:7000, 127.0.0.1:7001, 127.0.0.1:7002 have not created the table yet", added.WaitReason, StringComparison.Ordinal);
 
         var founding = new Bootstrap(Founder(0, Listed(3)), Timing);
         Assert.Equal(BootstrapStep.Bind, Look(founding, BootstrapSetup.Peer(1, Listed(3)), BootstrapSetup.Peer(2, Listed(3)), Peer(3, 0, 1, 2)));
@@ -61,7 +61,7 @@ public sealed class InferredBootstrapListTests
         var earlier = BootstrapSetup.Peer(2, new BootstrapPlan(BootstrapKind.Listed, [Endpoint(0), Endpoint(1)]));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2), earlier));
-        Assert.Contains("127.0.0.1:7002", founding.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class SingleBootstrapNodeTests
 {
     private const string Seed = "127.0.0.1:2";
     private const string Name = "seed.example:7";
-    private static readonly long Wait = new BootstrapTiming().Completeness.Ticks;
+    private static readonly long Wait = new BootstrapTiming().MissingNodesTimeout.Ticks;
     private static readonly long Step = TimeSpan.FromMilliseconds(100).Ticks;
     private static readonly Lineage Theirs = new(AgreementCluster.Incarnation, Guid.Empty, 0);
     private static readonly Guid Seeds = AgreementCluster.Id(2).Store;
@@ -35,7 +35,7 @@ public sealed class SingleBootstrapNodeTests
         var engine = Start(isDurable: false, Seed, Name);
         Pass(engine, Wait - Step);
         Assert.Null(engine.Configuration);
-        Assert.Contains($"{Seed}, {Name}", engine.Diagnosis(_now), StringComparison.Ordinal);
+        Assert.Contains($"{Seed}, {Name}", engine.DescribeUnavailability(_now), StringComparison.Ordinal);
 
         Pass(engine, TimeSpan.FromSeconds(1).Ticks);
         Assert.Equal(1, engine.Configuration?.Epoch);
@@ -59,7 +59,7 @@ public sealed class SingleBootstrapNodeTests
         engine.OnPeers(_now, [Peer(new AgreementNotice { Store = Seeds, Lineage = Theirs })]);
         Pass(engine, 2 * Wait);
         Assert.Null(engine.Configuration);
-        Assert.Contains(Seed, engine.Diagnosis(_now), StringComparison.Ordinal);
+        Assert.Contains(Seed, engine.DescribeUnavailability(_now), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class ClientReadsTests
     public ClientReadsTests()
     {
         _client = new RegisterClient(AgreementCluster.Life(9), Timing, new SeededRandom(5), _outbox);
-        _client.Follow(_now, _cluster.Opening.Id(default), _cluster.Opening.Configuration);
+        _client.Follow(_now, _cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration);
         _writer = _cluster.Proposer(10);
     }
 
@@ -112,8 +112,8 @@ public sealed class ClientReadsTests
 
         var result = Assert.Single(_outbox.Results);
         Assert.Equal(ClientStatus.NotSent, result.Status);
-        Assert.Equal([_cluster.Ids[0], _cluster.Ids[2]], result.Silent!.Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
-        Assert.Equal((0, long.MaxValue), (_client.Waiting, _client.NextDeadline));
+        Assert.Equal([_cluster.Ids[0], _cluster.Ids[2]], result.SilentAcceptors!.Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
+        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]
@@ -149,7 +149,7 @@ public sealed class ClientReadsTests
 
         Hear(Take());
         Assert.StartsWith("2=v", Assert.Single(Results()), StringComparison.Ordinal);
-        Assert.Equal((0, long.MaxValue), (_client.Waiting, _client.NextDeadline));
+        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]
@@ -182,7 +182,7 @@ public sealed class ClientReadsTests
         Hear(Take());
         var (to, proposal) = TakeProposal();
         var answer = Propose(proposal);
-        _client.OnAnswer(_now, to, answer with { Verdict = isDecided ? Verdict.Decided : Verdict.Void, Delta = null });
+        _client.OnAnswer(_now, to, answer with { Verdict = isDecided ? Verdict.Decided : Verdict.Stale, Delta = null });
         Assert.Empty(Results());
 
         Hear(Take());
@@ -303,14 +303,14 @@ public sealed class ClientReadsTests
         Write("b");
         var (desk, settled) = (new ProposalHandler(_writer, AgreementCluster.Timing), _cluster.Settled);
         settled.Clear();
-        var ask = new Proposal(new Change(new ChangeId(AgreementCluster.Life(8), 1), 1, default), TimeSpan.FromSeconds(1), Insist: true, held.Position);
+        var ask = new Proposal(new Change(new ChangeId(AgreementCluster.Life(8), 1), 1, default), TimeSpan.FromSeconds(1), TakeOver: true, held.Position);
         desk.Submit(_cluster.Now, ask);
         _cluster.Run();
-        var answer = desk.Answer(Assert.Single(settled));
+        var answer = desk.CreateAnswer(Assert.Single(settled));
 
         Assert.Null(answer.Delta!.Full);
-        Assert.Equal("a b", AgreementCluster.Text(answer.Delta.From(held)));
-        Assert.Equal(0, desk.Waiting);
+        Assert.Equal("a b", AgreementCluster.Text(answer.Delta.ApplyTo(held)));
+        Assert.Equal(0, desk.WaitingCount);
     }
 
     private static string Name(ClientResult result) => $"{result.Ticket}={(result.Status == ClientStatus.Done ? AgreementCluster.Text(result.Value) : result.Status)}";

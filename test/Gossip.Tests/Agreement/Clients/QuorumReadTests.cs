@@ -28,7 +28,7 @@ public sealed class QuorumReadTests
 
         Assert.Equal(ReadStatus.Current, Read(null, nearest: 1, 1, 2).Status);
         Assert.Equal(ReadStatus.Pending, Read(null, nearest: 0, 0, 1).Status);
-        Assert.Equal((ReadStatus.Missing, "?"), Read(null, nearest: 0, 0, 1, 2));
+        Assert.Equal((ReadStatus.ValueMissing, "?"), Read(null, nearest: 0, 0, 1, 2));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class QuorumReadTests
     private (ReadStatus Status, string Text) Read(RegisterValue? known, int nearest, params int[] answering)
     {
         List<AcceptorRequest> requests = [];
-        var read = QuorumRead.Begin(_cluster.Opening.Id(default), _cluster.Opening.Configuration, known, _cluster.Ids[nearest], 3, requests);
+        var read = QuorumRead.Begin(_cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration, known, _cluster.Ids[nearest], 3, requests);
         var (status, value) = (ReadStatus.Pending, default(RegisterValue));
         foreach (var i in answering)
         {

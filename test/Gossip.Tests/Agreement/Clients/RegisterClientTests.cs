@@ -25,11 +25,11 @@ public sealed class RegisterClientTests
         Follow();
         var sent = Change(7);
 
-        Assert.Equal((A, false, "7"), (sent.To, sent.Proposal.Insist, Encoding.ASCII.GetString(sent.Proposal.Change.Body.Span)));
+        Assert.Equal((A, false, "7"), (sent.To, sent.Proposal.TakeOver, Encoding.ASCII.GetString(sent.Proposal.Change.Body.Span)));
         Answer(A, sent, Verdict.Decided, "yes");
         var result = Assert.Single(_outbox.Results);
         Assert.Equal((7, ClientStatus.Done, "yes"), (result.Ticket, result.Status, Encoding.ASCII.GetString(result.Result.Span)));
-        Assert.Equal((0, long.MaxValue), (_client.Waiting, _client.NextDeadline));
+        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
 
         Answer(A, sent, Verdict.Decided, "no");
         Assert.Single(_outbox.Results);
@@ -41,7 +41,7 @@ public sealed class RegisterClientTests
         Follow();
         Answer(A, Change(1), Verdict.NotLeader, leader: C);
         var hop = TakeOne();
-        Assert.Equal((C, false), (hop.To, hop.Proposal.Insist));
+        Assert.Equal((C, false), (hop.To, hop.Proposal.TakeOver));
         Answer(C, hop, Verdict.Decided);
 
         Assert.Equal(C, Change(2).To);
@@ -63,7 +63,7 @@ public sealed class RegisterClientTests
         Assert.InRange(hops, 2, 5);
         Assert.True(_client.NextDeadline >= _now + Timing.BusyDelay.Ticks);
         sent = TickOne();
-        Assert.Equal((true, id), (sent.Proposal.Insist, sent.Proposal.Change.Id)); // another node has to take over
+        Assert.Equal((true, id), (sent.Proposal.TakeOver, sent.Proposal.Change.Id)); // another node has to take over
     }
 
     [Fact]
@@ -73,9 +73,9 @@ public sealed class RegisterClientTests
         Answer(A, Change(1), Verdict.NotLeader, leader: A);
         Assert.Empty(Take());
         var sent = TickOne();
-        Assert.Equal((B, true), (sent.To, sent.Proposal.Insist));
+        Assert.Equal((B, true), (sent.To, sent.Proposal.TakeOver));
 
-        Answer(B, sent, Verdict.Unfounded);
+        Answer(B, sent, Verdict.NoRegister);
         Assert.Equal(C, TickOne().To);
     }
 
@@ -103,7 +103,7 @@ public sealed class RegisterClientTests
         Assert.Empty(Take());
         _client.OnUnreachable(_now, A);
         var next = TakeOne();
-        Assert.Equal((B, true, sent.Proposal.Change.Id), (next.To, next.Proposal.Insist, next.Proposal.Change.Id));
+        Assert.Equal((B, true, sent.Proposal.Change.Id), (next.To, next.Proposal.TakeOver, next.Proposal.Change.Id));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class RegisterClientTests
 
         Assert.InRange(tries, 3, 5);
         Assert.True(_client.NextDeadline > _now);
-        Assert.True(TickOne().Proposal.Insist);
+        Assert.True(TickOne().Proposal.TakeOver);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class RegisterClientTests
         {
             Assert.InRange(_client.NextDeadline - _now, wait.Ticks, wait.Ticks * 3 / 2);
             var next = TickOne();
-            Assert.Equal((sent.Proposal.Change.Id, true), (next.Proposal.Change.Id, next.Proposal.Insist));
+            Assert.Equal((sent.Proposal.Change.Id, true), (next.Proposal.Change.Id, next.Proposal.TakeOver));
             asked.Add(next.To);
             wait = TimeSpan.FromTicks(Math.Min(wait.Ticks * 2, Timing.TimeoutMax.Ticks));
         }
@@ -152,9 +152,9 @@ public sealed class RegisterClientTests
         Answer(A, other, Verdict.Decided);
 
         var again = TickOne();
-        Assert.Equal((A, false, slow.Proposal.Change.Id), (again.To, again.Proposal.Insist, again.Proposal.Change.Id));
+        Assert.Equal((A, false, slow.Proposal.Change.Id), (again.To, again.Proposal.TakeOver, again.Proposal.Change.Id));
         var last = TickOne(); // it has decided nothing since
-        Assert.Equal((B, true, slow.Proposal.Change.Id), (last.To, last.Proposal.Insist, last.Proposal.Change.Id));
+        Assert.Equal((B, true, slow.Proposal.Change.Id), (last.To, last.Proposal.TakeOver, last.Proposal.Change.Id));
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class RegisterClientTests
             _client.OnTick(_now);
             again = Take();
         }
-        while (!again.Any(static asked => asked.Proposal.Insist));
+        while (!again.Any(static asked => asked.Proposal.TakeOver));
 
         Assert.InRange(TimeSpan.FromTicks(_now - start), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4));
     }
@@ -215,7 +215,7 @@ public sealed class RegisterClientTests
         Assert.Empty(Take());
         Assert.InRange(_client.NextDeadline - _now, Timing.BusyDelay.Ticks, 2 * Timing.BusyDelay.Ticks);
         var again = TickOne();
-        Assert.Equal((A, false, sent.Proposal.Change.Id), (again.To, again.Proposal.Insist, again.Proposal.Change.Id));
+        Assert.Equal((A, false, sent.Proposal.Change.Id), (again.To, again.Proposal.TakeOver, again.Proposal.Change.Id));
         Assert.InRange(_client.NextDeadline - _now, Timing.Timeout.Ticks, Timing.Timeout.Ticks * 3 / 2); // it answered
     }
 
@@ -233,10 +233,10 @@ public sealed class RegisterClientTests
     public void Change_with_a_forgotten_result_ends_as_Unknown_at_once()
     {
         Follow();
-        Answer(A, Change(1), Verdict.Void);
+        Answer(A, Change(1), Verdict.Stale);
 
         Assert.Equal(ClientStatus.Unknown, Assert.Single(_outbox.Results).Status);
-        Assert.Equal((0, long.MaxValue), (_client.Waiting, _client.NextDeadline));
+        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]
@@ -268,7 +268,7 @@ public sealed class RegisterClientTests
 
         Follow(epoch: 2, seats: [2, 3]);
         var next = TakeOne();
-        Assert.Equal((B, sent.Proposal.Change.Id, false), (next.To, next.Proposal.Change.Id, next.Proposal.Insist));
+        Assert.Equal((B, sent.Proposal.Change.Id, false), (next.To, next.Proposal.Change.Id, next.Proposal.TakeOver));
 
         Follow(epoch: 1);
         _client.Follow(_now, new RegisterId(Guid.AllBitsSet, 0), Configuration.Of(0, [AgreementCluster.Id(1)]));
@@ -285,7 +285,7 @@ public sealed class RegisterClientTests
         _client.Stop();
 
         Assert.Equal([(1, ClientStatus.Abandoned), (2, ClientStatus.Stopped)], _outbox.Results.Select(result => (result.Ticket, result.Status)));
-        Assert.Equal((0, long.MaxValue), (_client.Waiting, _client.NextDeadline));
+        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]

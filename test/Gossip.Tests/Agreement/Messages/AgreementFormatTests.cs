@@ -34,7 +34,7 @@ public sealed class AgreementFormatTests
         Assert.True(new ValueFormat(TableFormat.Instance).TryRead(later, out var read));
 
         var insert = TableFormat.Encode(new InsertRow(((TableState)read.State).Version, "c", default, IsTerminal: false, Floor: 0));
-        var after = read.Open().Apply(new Batch { Changes = [new Change(new ChangeId(AgreementCluster.Life(9), 4), 4, insert)] })!;
+        var after = read.OpenNextEpoch().Apply(new Batch { Changes = [new Change(new ChangeId(AgreementCluster.Life(9), 4), 4, insert)] })!;
 
         Assert.NotEqual(0, LaterVersion.Count(later, path));
         Assert.Equal(LaterVersion.Count(later, path), LaterVersion.Count(after.Encoded.Span, path));
@@ -71,7 +71,7 @@ public sealed class AgreementFormatTests
         var bytes = ProposalFormat.Encode(new Proposal(change, TimeSpan.FromSeconds(3), insist, Value.Position, AgreementCluster.Incarnation));
 
         Assert.True(ProposalFormat.TryRead(bytes, out Proposal read));
-        Assert.Equal((change.Id, 2UL, TimeSpan.FromSeconds(3), insist, Value.Position, AgreementCluster.Incarnation), (read.Change.Id, read.Change.FirstOutstanding, read.Remaining, read.Insist, read.Known, read.Register));
+        Assert.Equal((change.Id, 2UL, TimeSpan.FromSeconds(3), insist, Value.Position, AgreementCluster.Incarnation), (read.Change.Id, read.Change.FirstOutstanding, read.Remaining, read.TakeOver, read.Known, read.Register));
         Assert.Equal(bytes, ProposalFormat.Encode(read));
         Fuzz(bytes, damaged => ProposalFormat.TryRead(damaged, out Proposal _));
     }
@@ -85,7 +85,7 @@ public sealed class AgreementFormatTests
             new(id, Verdict.Decided, "result"u8.ToArray()),
             new(id, Verdict.Decided, Delta: ValueDelta.Of(Value), Ballot: new Ballot(3, AgreementCluster.Life(2, 9))),
             new(id, Verdict.NotLeader, Leader: AgreementCluster.Life(5, 6)),
-            new(id, Verdict.Unfounded),
+            new(id, Verdict.NoRegister),
         })
         {
             var bytes = ProposalFormat.Encode(answer);
@@ -123,7 +123,7 @@ public sealed class AgreementFormatTests
             Fuzz(TableFormat.Encode(change), damaged => Value.State.Apply(damaged, out _) is not null);
         }
 
-        var result = new TableResult(TableOutcome.Lost, new TableVersion(7, 8));
+        var result = new TableResult(TableOutcome.Conflict, new TableVersion(7, 8));
         Assert.True(TableFormat.TryReadResult(TableFormat.Encode(result), out var other));
         Assert.Equal(result, other);
         Fuzz(TableFormat.Encode(result), damaged => TableFormat.TryReadResult(damaged, out _));
@@ -143,8 +143,8 @@ public sealed class AgreementFormatTests
 
         var checkpoint = (CheckpointRecord)AllRecords()[^1];
         Assert.True(format.TryRead(RecordFormat.Encode(checkpoint), out var again));
-        Assert.Equal((checkpoint.BeforeAccepted, checkpoint.Before!.Position), (((CheckpointRecord)again).BeforeAccepted, ((CheckpointRecord)again).Before!.Position));
-        Assert.Equal((checkpoint.Followed!.Lineage, checkpoint.Followed.Configuration), (((CheckpointRecord)again).Followed!.Lineage, ((CheckpointRecord)again).Followed!.Configuration));
+        Assert.Equal((checkpoint.PreviousBallot, checkpoint.PreviousValue!.Position), (((CheckpointRecord)again).PreviousBallot, ((CheckpointRecord)again).PreviousValue!.Position));
+        Assert.Equal((checkpoint.FollowedRegister!.Lineage, checkpoint.FollowedRegister.Configuration), (((CheckpointRecord)again).FollowedRegister!.Lineage, ((CheckpointRecord)again).FollowedRegister!.Configuration));
     }
 
     internal static List<AcceptorRecord> AllRecords()
@@ -157,7 +157,7 @@ public sealed class AgreementFormatTests
         [
             new PromiseRecord(ballot),
             new AcceptRecord(ballot, ballot with { Round = 4 }, ValueDelta.Of(Value)),
-            new InstallRecord(ballot, Value.Open()),
+            new InstallRecord(ballot, Value.OpenNextEpoch()),
             new BindRecord(AgreementCluster.Incarnation, AgreementCluster.Id(4), empty),
             new CheckpointRecord(AgreementCluster.Incarnation, AgreementCluster.Id(4), ballot, ballot with { Round = 4 }, Value),
             leave,
@@ -168,7 +168,7 @@ public sealed class AgreementFormatTests
 
     internal static Sessions SessionsWith(Change change, byte[] result, Sessions? before = null)
     {
-        Assert.True((before ?? Sessions.None).TryRemember(change, result, out var after));
+        Assert.True((before ?? Sessions.None).TryAddResult(change, result, out var after));
         return after;
     }
 
@@ -215,9 +215,9 @@ public sealed class AgreementFormatTests
                 new Accept(ballot, ballot, ValueDelta.Of(Value)),
                 new Query(Value.Position, WantsDelta: true),
                 new Stage(ballot, Value),
-                new Install(ballot, Value.Open()),
+                new Install(ballot, Value.OpenNextEpoch()),
                 new RegisterCopyRequest(WantsValue: true),
-            }.Select(request => request with { Register = Value.Id(default), To = AgreementCluster.Id(2), Tag = ulong.MaxValue }),
+            }.Select(request => request with { Register = Value.GetRegisterId(default), To = AgreementCluster.Id(2), Tag = ulong.MaxValue }),
         ];
     }
 
@@ -231,16 +231,16 @@ public sealed class AgreementFormatTests
                 new Promise(ballot, Ballot.None, ValueDelta.Of(Value)),
                 new Accepted(ballot),
                 new Rejected(ballot, ballot with { Round = 9 }),
-                new NeedsBase(ballot, Position.Nowhere),
+                new NeedsBase(ballot, Position.None),
                 new Report(ballot, Value.Position, null),
                 new Report(ballot, Value.Position, ValueDelta.Of(Value)),
-                new Moved(Value.Id(default), Value.Next!),
-                new Absent(AgreementCluster.Id(4), Value.Id(default), Value.Configuration),
+                new Moved(Value.GetRegisterId(default), Value.NextConfiguration!),
+                new Absent(AgreementCluster.Id(4), Value.GetRegisterId(default), Value.Configuration),
                 new Absent(AgreementCluster.Id(4), default, null),
                 new Staged(Value.Position),
-                new Gossip.Agreement.Installed(Value.Id(default)),
-                new RegisterCopy(Value.Id(default), ballot, Value.Position, Height: 1 << 21, TimeSpan.FromSeconds(7), Value.Configuration, Value),
-                new RegisterCopy(default, Ballot.None, Position.Nowhere, Height: 0, TimeSpan.Zero, null, null),
+                new Gossip.Agreement.Installed(Value.GetRegisterId(default)),
+                new RegisterCopy(Value.GetRegisterId(default), ballot, Value.Position, Height: 1 << 21, TimeSpan.FromSeconds(7), Value.Configuration, Value),
+                new RegisterCopy(default, Ballot.None, Position.None, Height: 0, TimeSpan.Zero, null, null),
             }.Select(reply => reply with { From = AgreementCluster.Id(2), Tag = 1 }),
         ];
     }

@@ -37,8 +37,8 @@ public sealed class ProposerTests
         int Deltas(int size, Ballot round) => Enumerable.Range(0, 100).Count(_ =>
         {
             var change = new Change(new ChangeId(AgreementCluster.Life(9), (ulong)++ticket), 1, new byte[size]);
-            handler.Submit(_cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), Insist: false, chosen.Value!.Position));
-            return handler.Answer(chosen with { Ticket = ticket, Ballot = round }).Delta is not null;
+            handler.Submit(_cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), TakeOver: false, chosen.Value!.Position));
+            return handler.CreateAnswer(chosen with { Ticket = ticket, Ballot = round }).Delta is not null;
         });
     }
 
@@ -151,7 +151,7 @@ public sealed class ProposerTests
         var proposer = _cluster.Proposer(10);
         _cluster.Submit(proposer, AgreementCluster.Change(10, 5, "e", first: 5));
 
-        Assert.Equal(Verdict.Void, Submit(proposer, 4, "d").Verdict);
+        Assert.Equal(Verdict.Stale, Submit(proposer, 4, "d").Verdict);
         Assert.Equal("e", AgreementCluster.Text(proposer.Chosen));
     }
 
@@ -165,7 +165,7 @@ public sealed class ProposerTests
         _cluster.Pass(TimeSpan.FromSeconds(11));
 
         Assert.Equal(Verdict.TimedOut, Assert.Single(_cluster.Settled).Verdict);
-        Assert.Equal(0, proposer.Waiting);
+        Assert.Equal(0, proposer.WaitingCount);
         _cluster.Deaf.Clear();
         Assert.Equal(Verdict.Decided, Submit(proposer, 2, "b").Verdict);
     }
@@ -181,7 +181,7 @@ public sealed class ProposerTests
         _cluster.Loses = request => request.To == _cluster.Ids[0] && request is Prepare { Ballot.Proposer: var by } && by.Id == AgreementCluster.Life(11).Id;
 
         Submit(first, 2, "c");
-        _cluster.Pass(AgreementCluster.Timing.Resend * 2);
+        _cluster.Pass(AgreementCluster.Timing.ResendInterval * 2);
 
         Assert.Contains(_cluster.Settled, settled => settled.Verdict == Verdict.NotLeader);
         Assert.Equal(Verdict.Decided, Submit(first, 2, "c").Verdict);
@@ -212,14 +212,14 @@ public sealed class ProposerTests
         Submit(proposer, 1, "a");
         for (ulong tag = 0; tag < 8; tag++)
         {
-            foreach (var reply in new AcceptorReply[] { new Installed(proposer.Register), new NeedsBase(Ballot.None, Position.Nowhere), new Accepted(Ballot.None), new Staged(Position.Nowhere), new Absent(AgreementCluster.Id(9), default, null), new Moved(proposer.Register with { Epoch = 9 }, elsewhere) })
+            foreach (var reply in new AcceptorReply[] { new Installed(proposer.Register), new NeedsBase(Ballot.None, Position.None), new Accepted(Ballot.None), new Staged(Position.None), new Absent(AgreementCluster.Id(9), default, null), new Moved(proposer.Register with { Epoch = 9 }, elsewhere) })
             {
                 proposer.OnReply(_cluster.Now, reply with { From = AgreementCluster.Id(9), Tag = tag });
             }
         }
 
         _cluster.Loses = _ => false;
-        _cluster.Pass(AgreementCluster.Timing.Resend);
+        _cluster.Pass(AgreementCluster.Timing.ResendInterval);
         Assert.Equal(Verdict.Decided, Assert.Single(_cluster.Settled).Verdict);
     }
 

@@ -54,7 +54,7 @@ public sealed class HistoryTests
         for (; refused is null; taken++)
         {
             var change = new Change(new ChangeId(AgreementCluster.Life(9), (ulong)taken + 1), 1, new byte[Large]);
-            refused = desk.Submit(cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), Insist: true, Position.Nowhere));
+            refused = desk.Submit(cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), TakeOver: true, Position.None));
             Assert.True(taken < 64);
         }
 

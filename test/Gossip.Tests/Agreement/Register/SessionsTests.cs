@@ -73,7 +73,7 @@ public sealed class SessionsTests
         {
             Lineage = new Lineage(AgreementCluster.Incarnation, Guid.Empty, 0),
             Configuration = Configuration.Of(1, _cluster.Ids),
-            Position = Position.Nowhere,
+            Position = Position.None,
             Sessions = Sessions.None,
             State = new TableState { Version = new TableVersion(int.MaxValue - (2 * Nodes), uint.MaxValue), Rows = TableState.Empty.Rows },
         };

@@ -42,7 +42,7 @@ public sealed class StoreWriterTests
         writer.Append(Record, Checkpoint, () => left++);
         Exception error = isKnown ? new TableStoreException(TableStoreFailure.InUse, "taken") : new InvalidOperationException("unexpected");
         store.Gate.SetException(error);
-        Assert.Equal(new StoreCondition(error, IsFinal: true), await failed.Task.InTime());
+        Assert.Equal(new StoreCondition(error, IsPermanent: true), await failed.Task.InTime());
         writer.Append(Record, Checkpoint, () => left++);
         writer.Append(null, null, () => left++);
         await writer.DisposeAsync();
@@ -70,7 +70,7 @@ public sealed class StoreWriterTests
         });
         Assert.Equal(failures + 1, store.Appends);
         Assert.Equal(told, conditions.Count);
-        Assert.All(conditions, condition => Assert.False(condition.IsFinal));
+        Assert.All(conditions, condition => Assert.False(condition.IsPermanent));
         Assert.Null(conditions.LastOrDefault().Error);
     }
 

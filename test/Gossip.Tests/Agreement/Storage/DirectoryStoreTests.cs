@@ -29,7 +29,7 @@ public sealed class DirectoryStoreTests : IDisposable
     {
         var written = await WriteAsync(5);
         await using var store = Open();
-        Assert.Equal(3, store.Boots);
+        Assert.Equal(3, store.OpenCount);
         Assert.Equal(StoreId, store.Id);
         Assert.Equal(written.PromisedBallot, Restore(store).PromisedBallot);
     }
@@ -353,7 +353,7 @@ public sealed class DirectoryStoreTests : IDisposable
         var store = Open();
         var acceptor = Restore(store);
         var founders = Configuration.Of(0, [new AcceptorId(Node, StoreId)]);
-        await store.AppendAsync([acceptor.Bind(StoreId, founders.Acceptors[0], RegisterValue.CreateInitial(founders, TableState.Empty))!], acceptor.Checkpoint, TestContext.Current.CancellationToken);
+        await store.AppendAsync([acceptor.Bind(StoreId, founders.Acceptors[0], RegisterValue.CreateInitial(founders, TableState.Empty))!], acceptor.CreateCheckpoint, TestContext.Current.CancellationToken);
         await store.DisposeAsync();
         await AppendAsync(acceptor, promises);
         return acceptor;
@@ -373,6 +373,6 @@ public sealed class DirectoryStoreTests : IDisposable
     {
         var record = new PromiseRecord(Ballot((int)acceptor.PromisedBallot.Round + 1));
         acceptor.Apply(record);
-        await store.AppendAsync([record], acceptor.Checkpoint, TestContext.Current.CancellationToken);
+        await store.AppendAsync([record], acceptor.CreateCheckpoint, TestContext.Current.CancellationToken);
     }
 }

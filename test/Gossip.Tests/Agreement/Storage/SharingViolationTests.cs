@@ -19,7 +19,7 @@ public sealed class SharingViolationTests
     {
         var clock = new TestClock();
         var tries = 0;
-        var opened = SharingViolation.OutlastAsync(() => ++tries > failures ? tries : throw Looked, clock, Token, isWindows: true);
+        var opened = SharingViolation.RetryAsync(() => ++tries > failures ? tries : throw Looked, clock, Token, isWindows: true);
         await Awaiting.UntilAsync(() =>
         {
             clock.AdvanceToNext();
@@ -36,7 +36,7 @@ public sealed class SharingViolationTests
     public async Task Other_errors_and_other_systems_fail_at_once()
     {
         var full = new TableStoreException(TableStoreFailure.Unwritable, "full", new IOException("", unchecked((int)0x80070070)));
-        await Assert.ThrowsAsync<TableStoreException>(() => SharingViolation.OutlastAsync<int>(() => throw Looked, new TestClock(), Token, isWindows: false).InTime());
-        await Assert.ThrowsAsync<TableStoreException>(() => SharingViolation.OutlastAsync<int>(() => throw full, new TestClock(), Token, isWindows: true).InTime());
+        await Assert.ThrowsAsync<TableStoreException>(() => SharingViolation.RetryAsync<int>(() => throw Looked, new TestClock(), Token, isWindows: false).InTime());
+        await Assert.ThrowsAsync<TableStoreException>(() => SharingViolation.RetryAsync<int>(() => throw full, new TestClock(), Token, isWindows: true).InTime());
     }
 }

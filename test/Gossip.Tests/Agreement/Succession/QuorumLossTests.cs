@@ -15,7 +15,7 @@ public sealed class QuorumLossTests
         var others = new[] { LonelyEngine.Here(0, store: 2), LonelyEngine.Here(1, store: 2) };
         Assert.True(Of(others) is { IsProven: false, IsSuspected: true });
         Assert.True(Of(Says(others, Seats.Epoch - 1)) is { IsProven: false });
-        Assert.True(Of(Says(others, Seats.Epoch)) is { IsProven: true, Gone.Length: 2 });
+        Assert.True(Of(Says(others, Seats.Epoch)) is { IsProven: true, Lost.Length: 2 });
 
         var elsewhere = LonelyEngine.Lineage with { Incarnation = Guid.AllBitsSet };
         Assert.True(Of([.. Says(others, Seats.Epoch).Select(peer => peer.Knows(elsewhere))]) is { IsProven: false });
@@ -49,7 +49,7 @@ public sealed class QuorumLossTests
         Assert.Equal(4, AgreementNotice.Read(engine.Engine.Notice.Encode())!.LostStoreEpoch);
     }
 
-    private static QuorumLoss Of(params AgreementPeer[] peers) => QuorumLoss.Of(Seats, LonelyEngine.Lineage.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
+    private static QuorumLoss Of(params AgreementPeer[] peers) => QuorumLoss.Assess(Seats, LonelyEngine.Lineage.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
 
     private static AgreementPeer[] Says(AgreementPeer[] peers, long epoch) => [.. peers.Select(peer => peer with { Notice = peer.Notice! with { LostStoreEpoch = epoch } })];
 

@@ -112,7 +112,7 @@ public sealed class SuccessionTests
 
         _cluster.Run(30);
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Incarnation);
-        Assert.Contains("127.0.0.1:7004 cannot be reached", _cluster[0].Engine.Diagnosis(_cluster.Now), StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7004 cannot be reached", _cluster[0].Engine.DescribeUnavailability(_cluster.Now), StringComparison.Ordinal);
 
         _cluster.Run(60);
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Parent);
@@ -170,7 +170,7 @@ public sealed class SuccessionTests
 
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3, 4, 5).Incarnation);
         Assert.DoesNotContain(_cluster.Members.Keys, node => _cluster.Saw(node, AgreementEventKind.RivalSuccessor));
-        Assert.All(_cluster.Members.Values, member => Assert.True(member.Engine.Acceptor.Register is var register && (register.Epoch == 0 || register.Register == parent.Incarnation)));
+        Assert.All(_cluster.Members.Values, member => Assert.True(member.Engine.Acceptor.Register is var register && (register.Epoch == 0 || register.Id == parent.Incarnation)));
         Assert.False(_cluster[0].Engine.Notice.OffersVote);
         Assert.True(_cluster.Insert(0, "c"));
         Assert.Equal("a b c", _cluster.Keys(4));
@@ -210,7 +210,7 @@ public sealed class SuccessionTests
 
         Assert.Equal(isClient ? "new" : "?", _cluster.Keys(4));
         Assert.Equal(isClient, _cluster.Saw(4, AgreementEventKind.Adopted));
-        Assert.Equal(isClient, _cluster[4].Engine.Supersession() is null);
+        Assert.Equal(isClient, _cluster[4].Engine.DescribeSupersedingRegister() is null);
     }
 
     [Fact]
@@ -246,14 +246,14 @@ public sealed class SuccessionTests
         Assert.True(_cluster.Insert(0, "a"));
         var parent = _cluster[0].Engine.Lineage;
         Restart(0, 1);
-        for (var turn = 0; turn < 2000 && _cluster[2].Engine.Acceptor.Before is null; turn++)
+        for (var turn = 0; turn < 2000 && _cluster[2].Engine.Acceptor.PreviousValue is null; turn++)
         {
             _cluster.Run(0.005);
         }
 
-        Assert.NotNull(_cluster[2].Engine.Acceptor.Before);
+        Assert.NotNull(_cluster[2].Engine.Acceptor.PreviousValue);
         _cluster.Start(2, Listed(3), isDurable: true);
-        Assert.Equal("a", string.Join(' ', ((TableState)_cluster[2].Engine.Acceptor.Before!.State).Rows.Keys));
+        Assert.Equal("a", string.Join(' ', ((TableState)_cluster[2].Engine.Acceptor.PreviousValue!.State).Rows.Keys));
         _cluster.Run(20);
 
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Parent);
@@ -276,12 +276,12 @@ public sealed class SuccessionTests
 
         sessions = AgreementFormatTests.SessionsWith(AgreementCluster.Change(99, 1, ""), new byte[Sessions.MaxBytes - sessions.Bytes - 100], sessions); // there is no room for one more
         evaluation.Inherit(sessions);
-        Assert.Equal(ChangeOutcome.Applied, evaluation.Run(new SuccessorContent(sessions, TableState.Empty.Succeed(5), "").Change(lineage), out _));
+        Assert.Equal(ChangeOutcome.Applied, evaluation.Run(new SuccessorContent(sessions, TableState.Empty.CreateSuccessorChange(5), "").CreateChange(lineage), out _));
         var (batch, value) = evaluation.Finish(lineage, [], [Acceptor(0)]);
 
         Assert.True(BatchFormat.TryRead(batch.Encoded.Span, out var read));
         Assert.Equal(value.Position, start.Apply(read)!.Position);
-        Assert.Equal(KnownResult.Result, start.Apply(read)!.Sessions.FindResult(change, out var result));
+        Assert.Equal(KnownResult.Found, start.Apply(read)!.Sessions.FindResult(change, out var result));
         Assert.Equal("kept"u8.ToArray(), result.ToArray());
         Assert.Equal(5 + TableState.SuccessorJump, start.Apply(read)!.State.Height);
     }
@@ -297,7 +297,7 @@ public sealed class SuccessionTests
 
         _cluster.Start(3, BootstrapPlan.Never);
         _cluster.Run(10);
-        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.Diagnosis(_cluster.Now));
+        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.DescribeUnavailability(_cluster.Now));
         Assert.True(_cluster.Insert(3, "b"));
         Assert.Equal(3, _cluster[0].Engine.Configuration!.Acceptors.Length);
         return AllAgree(0, 1, 2, 3);

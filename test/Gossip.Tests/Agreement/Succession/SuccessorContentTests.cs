@@ -34,10 +34,10 @@ public sealed class SuccessorContentTests
         var acceptor = new Acceptor(Acceptor(2));
         acceptor.Apply(new InstallRecord(High, LonelyEngine.Value));
         Assert.NotNull(acceptor.Bind(list.Id, list.VoterAt(0), RegisterValue.CreateInitial(list.Configuration, TableState.Empty), LonelyEngine.Lineage));
-        Assert.Equal((LonelyEngine.Value, High, Ballot.None), (acceptor.Before, acceptor.BeforeBallot, acceptor.AcceptedBallot));
+        Assert.Equal((LonelyEngine.Value, High, Ballot.None), (acceptor.PreviousValue, acceptor.PreviousBallot, acceptor.AcceptedBallot));
 
-        var again = Gossip.Agreement.Acceptor.Restore(Acceptor(2), [acceptor.Checkpoint()]);
-        Assert.Equal((LonelyEngine.Value, High), (again.Before, again.BeforeBallot));
+        var again = Gossip.Agreement.Acceptor.Restore(Acceptor(2), [acceptor.CreateCheckpoint()]);
+        Assert.Equal((LonelyEngine.Value, High), (again.PreviousValue, again.PreviousBallot));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class SuccessorContentTests
         var witness = new LonelyEngine(3, hasSeat: false);
         witness.Hears(LonelyEngine.Here(6, tells: later));
         var told = witness.Testimony();
-        Assert.Equal((later, Position.Nowhere), (told.Configuration, told.Position));
+        Assert.Equal((later, Position.None), (told.Configuration, told.Position));
 
         var asker = new LonelyEngine(2);
         asker.Hears(LonelyEngine.Here(3));
@@ -79,7 +79,7 @@ public sealed class SuccessorContentTests
     }
 
     private static RegisterCopy Tells(int node, Ballot ballot, long revision) =>
-        new(LonelyEngine.Value.Id(default), ballot, new Position(revision, 1), 0, default, null, LonelyEngine.Value) { From = Acceptor(node), Tag = 1 };
+        new(LonelyEngine.Value.GetRegisterId(default), ballot, new Position(revision, 1), 0, default, null, LonelyEngine.Value) { From = Acceptor(node), Tag = 1 };
 
     private static RegisterCopy? Search(RegisterCopy own, RegisterCopy other)
     {

@@ -76,14 +76,14 @@ public sealed class SuccessorFollowerTests
         var acceptor = new Acceptor(Acceptor(1));
         acceptor.Apply(new InstallRecord(Ballot.None, LonelyEngine.Value));
         var stranger = Value(new Lineage(Guid.NewGuid(), Guid.NewGuid(), 2));
-        Assert.Null(acceptor.Handle(new Stage(Ballot.None, stranger) { Register = stranger.Id(default), To = acceptor.Self }, out var reply));
+        Assert.Null(acceptor.Handle(new Stage(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = acceptor.Self }, out var reply));
         Assert.IsType<Absent>(reply);
 
         var engine = new LonelyEngine(1, hasSeat: false);
         engine.Hears(LonelyEngine.Here(0, tells: LonelyEngine.Seats));
         engine.Outbox.Clear();
-        engine.Engine.OnRequest(engine.Now, new NodeInstance(Acceptor(0).Node, 1), new Stage(Ballot.None, stranger) { Register = stranger.Id(default), To = Acceptor(1) });
-        engine.Engine.OnRequest(engine.Now, new NodeInstance(Acceptor(0).Node, 1), new Install(Ballot.None, stranger) { Register = stranger.Id(default), To = Acceptor(1) });
+        engine.Engine.OnRequest(engine.Now, new NodeInstance(Acceptor(0).Node, 1), new Stage(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
+        engine.Engine.OnRequest(engine.Now, new NodeInstance(Acceptor(0).Node, 1), new Install(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
         Assert.DoesNotContain(engine.Outbox.Replies, answer => answer.Reply is not null);
         Assert.Null(engine.Engine.Acceptor.Value);
     }
@@ -98,16 +98,16 @@ public sealed class SuccessorFollowerTests
         log.ForEach(acceptor.Apply);
         var child = new Lineage(Guid.NewGuid(), LonelyEngine.Lineage.Incarnation, 1);
         log.Add(acceptor.Leave(child, Configuration.Of(1, [Acceptor(3)]))!);
-        acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.Checkpoint()] : log);
+        acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
 
         Assert.Null(acceptor.Value);
-        Assert.Equal(LonelyEngine.Value, acceptor.Before);
+        Assert.Equal(LonelyEngine.Value, acceptor.PreviousValue);
         Assert.Null(acceptor.Leave(child, Configuration.Of(2, [Acceptor(3)])));
-        Assert.IsType<Absent>(Ask(new Query(Position.Nowhere, WantsDelta: false) { Register = LonelyEngine.Value.Id(default) }));
+        Assert.IsType<Absent>(Ask(new Query(Position.None, WantsDelta: false) { Register = LonelyEngine.Value.GetRegisterId(default) }));
         Assert.IsType<Absent>(Ask(Install(LonelyEngine.Value)));
         Assert.IsType<Absent>(Ask(Install(Value(new Lineage(Guid.NewGuid(), LonelyEngine.Lineage.Incarnation, 1))))); // a sibling
         Assert.IsType<Gossip.Agreement.Installed>(Ask(Install(Value(new Lineage(Guid.NewGuid(), child.Incarnation, 2)))));
-        Assert.Null(acceptor.Followed);
+        Assert.Null(acceptor.FollowedRegister);
 
         AcceptorReply Ask(AcceptorRequest request)
         {
@@ -115,7 +115,7 @@ public sealed class SuccessorFollowerTests
             return reply;
         }
 
-        static Install Install(RegisterValue value) => new(Ballot.None, value) { Register = value.Id(default) };
+        static Install Install(RegisterValue value) => new(Ballot.None, value) { Register = value.GetRegisterId(default) };
     }
 
     private static RegisterValue Value(Lineage lineage) => new()

@@ -20,14 +20,14 @@ public sealed class SuccessorVoteTests
     {
         var acceptor = Pledged(Successors);
         var value = Value(LonelyEngine.Lineage, epoch);
-        Assert.Null(acceptor.Handle(new Install(Ballot.None, value) { Register = value.Id(default), To = acceptor.Self }, out var reply));
+        Assert.Null(acceptor.Handle(new Install(Ballot.None, value) { Register = value.GetRegisterId(default), To = acceptor.Self }, out var reply));
         Assert.IsType<Absent>(reply);
         Assert.Equal(new RegisterId(Successors.Id, 0), acceptor.Register);
 
         var child = Value(new Lineage(Guid.AllBitsSet, Lost, 1), 1);
-        Assert.NotNull(acceptor.Handle(new Install(Ballot.None, child) { Register = child.Id(default), To = acceptor.Self }, out reply));
+        Assert.NotNull(acceptor.Handle(new Install(Ballot.None, child) { Register = child.GetRegisterId(default), To = acceptor.Self }, out reply));
         Assert.IsType<Gossip.Agreement.Installed>(reply);
-        Assert.Null(acceptor.Before);
+        Assert.Null(acceptor.PreviousValue);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class SuccessorVoteTests
         List<AcceptorRecord> log = [acceptor.Bind(founders.Id, founders.VoterAt(2), RegisterValue.CreateInitial(founders.Configuration, TableState.Empty))!, new PromiseRecord(Vote)];
         acceptor.Apply(log[^1]);
         log.Add(Bind(acceptor, Successors)!); // the bootstrap list is over, as the cluster reported
-        acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.Checkpoint()] : log);
+        acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
 
         Assert.Null(acceptor.Bind(founders.Id, founders.VoterAt(2), RegisterValue.CreateInitial(founders.Configuration, TableState.Empty)));
     }
@@ -66,7 +66,7 @@ public sealed class SuccessorVoteTests
             acceptor.Apply(new PromiseRecord(Vote));
         });
         Assert.Equal(new RegisterId(Other.Id, 0), recovering.Engine.Acceptor.Register);
-        Assert.Contains("voted on another list", recovering.Engine.Diagnosis(recovering.Now), StringComparison.Ordinal);
+        Assert.Contains("voted on another list", recovering.Engine.DescribeUnavailability(recovering.Now), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class SuccessorVoteTests
     {
         var engine = Settled(acceptor => Bind(acceptor, Other));
         Assert.Equal(new RegisterId(Successors.Id, 0), engine.Engine.Acceptor.Register);
-        Assert.Equal(LonelyEngine.Value, engine.Engine.Acceptor.Before);
+        Assert.Equal(LonelyEngine.Value, engine.Engine.Acceptor.PreviousValue);
     }
 
     /// <summary>The seeds were corrected before the first bootstrap. The store takes its place on the new list, unless it made a promise on the old one.</summary>
@@ -106,7 +106,7 @@ public sealed class SuccessorVoteTests
         Assert.Equal(hasPromised, cluster[0].Engine.Lineage.IsNone);
         if (hasPromised)
         {
-            Assert.Contains("remove its data directory", cluster[0].Engine.Diagnosis(cluster.Now), StringComparison.Ordinal);
+            Assert.Contains("remove its data directory", cluster[0].Engine.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
         }
     }
 

@@ -41,7 +41,7 @@ public sealed class SuccessorVotersTests
 
         cluster.Run(120);
         Assert.All(cluster.Members.Values, member => Assert.Equal(parent.Incarnation, member.Engine.Lineage.Incarnation));
-        Assert.Contains("has different bootstrap nodes", cluster[0].Engine.Diagnosis(cluster.Now), StringComparison.Ordinal);
+        Assert.Contains("has different bootstrap nodes", cluster[0].Engine.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
 
         // Corrected, the table is saved.
         cluster.Stop(3);
@@ -59,7 +59,7 @@ public sealed class SuccessorVotersTests
         var voter = Peer(1, Listed(3));
         voter = voter with { Notice = voter.Notice! with { BootstrapList = foundation.List!.Id } };
         Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false, out _));
-        _now += new BootstrapTiming().Completeness.Ticks;
+        _now += new BootstrapTiming().MissingNodesTimeout.Ticks;
         Assert.Equal(BootstrapStep.Bind, foundation.Update(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false, out _));
         Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [voter, Peer(2, Listed(5)).Knows(LonelyEngine.Lineage)], isBound: false, out _));
     }
@@ -74,8 +74,8 @@ public sealed class SuccessorVotersTests
 
         var away = Peer(3, Expected(2, 3)) with { Presence = PeerPresence.Dead };
         Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [.. here, away], isBound: false, out _));
-        Assert.Contains("more than 3 nodes are known", foundation.WaitsFor, StringComparison.Ordinal);
-        Assert.Contains("recover the table", foundation.WaitsFor, StringComparison.Ordinal);
+        Assert.Contains("more than 3 nodes are known", foundation.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("recover the table", foundation.WaitReason, StringComparison.Ordinal);
 
         Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [.. here, away with { Presence = PeerPresence.Left }], isBound: false, out _));
         var gone = away with { Presence = PeerPresence.Left, Notice = away.Notice! with { IsDurable = false } };
@@ -120,7 +120,7 @@ public sealed class SuccessorVotersTests
     public void Successor_version_ignores_a_reported_height_out_of_range(long above)
     {
         var table = new TableState { Version = new TableVersion(2_000_000, 5), Rows = TableState.Empty.Rows };
-        Assert.True(TableFormat.TryReadChange(table.Succeed(above).Span, out var change));
+        Assert.True(TableFormat.TryReadChange(table.CreateSuccessorChange(above).Span, out var change));
         Assert.Equal(2_000_000 + TableState.SuccessorJump, Assert.IsType<RestoreTable>(change).Version.Number);
     }
 

@@ -22,18 +22,18 @@ public sealed class TurnQueueTests
         _queue.End(now: 1, TurnOf(3));
         _queue.End(now: 2, TurnOf(1));
         Assert.Equal([3UL, 1UL, 2UL], Granted);
-        Assert.Equal(0, _queue.Waiting);
+        Assert.Equal(0, _queue.WaitingCount);
     }
 
     [Fact]
     public void Turn_ends_by_itself_at_its_time_limit()
     {
         Ask(1, 2);
-        _queue.OnTick(TurnQueue.LongestTurn.Ticks - 1);
+        _queue.OnTick(TurnQueue.MaxTurnDuration.Ticks - 1);
         Assert.Equal([1UL], Granted);
 
-        Assert.Equal(TurnQueue.LongestTurn.Ticks, _queue.NextDeadline);
-        _queue.OnTick(TurnQueue.LongestTurn.Ticks);
+        Assert.Equal(TurnQueue.MaxTurnDuration.Ticks, _queue.NextDeadline);
+        _queue.OnTick(TurnQueue.MaxTurnDuration.Ticks);
         Assert.Equal([1UL, 2UL], Granted);
     }
 
@@ -63,27 +63,27 @@ public sealed class TurnQueueTests
         const ulong Other = 5000;
         for (var number = 1UL; number <= Wishes; number++)
         {
-            _queue.Ask(now: 0, TurnOf(number) with { Owner = TurnOf(number).Owner with { Generation = number } });
+            _queue.Request(now: 0, TurnOf(number) with { Owner = TurnOf(number).Owner with { Generation = number } });
         }
 
-        Assert.Equal(TurnQueue.MaxPerNode, _queue.Waiting);
+        Assert.Equal(TurnQueue.MaxPerNode, _queue.WaitingCount);
         Assert.Equal(Wishes - TurnQueue.MaxPerNode, (ulong)Granted.Length); // these are granted at once
 
         var other = new Turn(new NodeInstance(new NodeId(new UInt128(0, 6)), 1), Other);
-        _queue.Ask(now: 0, other);
-        Assert.Equal(TurnQueue.MaxPerNode + 1, _queue.Waiting);
+        _queue.Request(now: 0, other);
+        Assert.Equal(TurnQueue.MaxPerNode + 1, _queue.WaitingCount);
         for (var turn = 1; turn <= TurnQueue.MaxPerNode + 1; turn++)
         {
-            _queue.OnTick(turn * TurnQueue.LongestTurn.Ticks);
+            _queue.OnTick(turn * TurnQueue.MaxTurnDuration.Ticks);
         }
 
         Assert.Equal(Other, Granted[^1]);
         Ask(6000, 6001);
-        Assert.Equal(2, _queue.Waiting); // finished turns no longer count
+        Assert.Equal(2, _queue.WaitingCount); // finished turns no longer count
     }
 
     [Theory]
-    [InlineData(TurnStep.Ask)]
+    [InlineData(TurnStep.Request)]
     [InlineData(TurnStep.Grant)]
     [InlineData(TurnStep.End)]
     public void Turn_messages_survive_their_encoding(object step)
@@ -99,7 +99,7 @@ public sealed class TurnQueueTests
     {
         foreach (var number in numbers)
         {
-            _queue.Ask(now: 0, TurnOf(number));
+            _queue.Request(now: 0, TurnOf(number));
         }
     }
 }

@@ -19,8 +19,8 @@ public sealed class StoreObserverTests
     {
         See(boots: 5, life: 1);
         See(boots: 6, life: 2);
-        Assert.False(Told().Refutes(Seat.Store, 6, 2));
-        Assert.False(Told().Refutes(Guid.NewGuid(), 1, 9)); // of another store
+        Assert.False(Told().ProvesOutdated(Seat.Store, 6, 2));
+        Assert.False(Told().ProvesOutdated(Guid.NewGuid(), 1, 9)); // of another store
     }
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class StoreObserverTests
     {
         See(boots: 5, life: 1);
         See(boots, (ulong)life);
-        Assert.True(Told().Refutes(Seat.Store, boots, (ulong)life));
+        Assert.True(Told().ProvesOutdated(Seat.Store, boots, (ulong)life));
     }
 
     [Fact]
@@ -39,11 +39,11 @@ public sealed class StoreObserverTests
         See(boots: 5, life: 1);
         See(boots: 6, life: 2); // copied while it ran, so this one knows less
         See(boots: 5, life: 1);
-        Assert.True(Told().IsAlternating);
-        Assert.True(Told().Refutes(Seat.Store, 6, 2));
-        Assert.True(Told().Refutes(Seat.Store, 5, 1));
+        Assert.True(Told().IsDuplicated);
+        Assert.True(Told().ProvesOutdated(Seat.Store, 6, 2));
+        Assert.True(Told().ProvesOutdated(Seat.Store, 5, 1));
         See(boots: 7, life: 3);
-        Assert.True(Told().IsAlternating);
+        Assert.True(Told().IsDuplicated);
     }
 
     [Fact]
@@ -65,12 +65,12 @@ public sealed class StoreObserverTests
         engine.Start(1);
         outbox.Clear();
         engine.OnPeers(2, [Witness(new StoreObservation(Seat.Store, 3, 77))]);
-        Assert.False(engine.IsRetired);
+        Assert.False(engine.HasStoreFailed);
         engine.OnPeers(3, [Witness(new StoreObservation(Seat.Store, 4, 77))]);
-        Assert.True(engine.IsRetired);
+        Assert.True(engine.HasStoreFailed);
         Assert.False(engine.Notice.OffersVote);
         Assert.Single(outbox.Events, happening => happening.Kind == AgreementEventKind.StoreSuperseded);
-        engine.OnRequest(4, AgreementCluster.Life(2), new Query(Position.Nowhere, WantsDelta: false) { To = Seat });
+        engine.OnRequest(4, AgreementCluster.Life(2), new Query(Position.None, WantsDelta: false) { To = Seat });
         Assert.Empty(outbox.Replies);
     }
 
@@ -84,7 +84,7 @@ public sealed class StoreObserverTests
             Format = TableFormat.Instance,
             Bootstrap = BootstrapPlan.Never,
             IsDurable = true,
-            Boots = boots,
+            OpenCount = boots,
             RandomSeed = 1,
         },
         new Acceptor(Seat),
@@ -102,7 +102,7 @@ public sealed class StoreObserverTests
             Seat.Node,
             NodeEndpoint.From(IPAddress.Loopback, 1),
             PeerPresence.Present,
-            new AgreementNotice { Store = Seat.Store, IsDurable = true, Boots = boots, Process = life }),
+            new AgreementNotice { Store = Seat.Store, IsDurable = true, OpenCount = boots, Generation = life }),
     };
 
     private void See(long boots, ulong life) => _watch.Update(Peers(boots, life), Seats);

@@ -57,7 +57,7 @@ public sealed class VoterPolicyTests
     public void Node_with_a_new_store_gets_its_vote_back_in_a_new_epoch()
     {
         var returned = new AcceptorId(Acceptor('c').Node, Guid.Parse("00000000-0000-0000-0000-0000000000ff"));
-        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('c')] = VoterState.Vacant };
+        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('c')] = VoterState.Replaceable };
         var next = VoterPolicy.Decide(Of("a b c"), seats, [Candidate('a'), Candidate('b'), new VoterCandidate(returned, "", IsBootstrapNode: true, IsDurable: false)]);
         Assert.Equal(Configuration.Of(0, [Acceptor('a'), Acceptor('b'), returned]).Acceptors, next!.Value);
     }
@@ -65,7 +65,7 @@ public sealed class VoterPolicyTests
     [Fact]
     public void Lost_voter_is_not_replaced_while_most_voters_are_missing()
     {
-        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('a')] = VoterState.Missing, [Acceptor('b')] = VoterState.Missing, [Acceptor('c')] = VoterState.Vacant };
+        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('a')] = VoterState.Missing, [Acceptor('b')] = VoterState.Missing, [Acceptor('c')] = VoterState.Replaceable };
         Assert.Null(VoterPolicy.Decide(Of("a b c"), seats, [Candidate('d')]));
     }
 
@@ -77,11 +77,11 @@ public sealed class VoterPolicyTests
         watch.SetMissing(Acceptor('a'), now: 0, Patience);
         watch.SetMissing(Acceptor('b'), now: 0, Patience);
         watch.SetLost(Acceptor('c'));
-        Assert.Equal([VoterState.Missing, VoterState.Missing, VoterState.Vacant], Look(Patience.Ticks - 1));
+        Assert.Equal([VoterState.Missing, VoterState.Missing, VoterState.Replaceable], Look(Patience.Ticks - 1));
 
         watch.SetServing(Acceptor('b'));
         watch.SetMissing(Acceptor('a'), Patience.Ticks, Patience); // it has been for long
-        Assert.Equal([VoterState.Vacant, VoterState.Serving, VoterState.Vacant], Look(Patience.Ticks));
+        Assert.Equal([VoterState.Replaceable, VoterState.Serving, VoterState.Replaceable], Look(Patience.Ticks));
 
         IEnumerable<VoterState> Look(long now)
         {
@@ -94,7 +94,7 @@ public sealed class VoterPolicyTests
 
     private static string? Decide(string seats, string candidates, string vacant = "") => Text(VoterPolicy.Decide(
         Of(seats),
-        Split(vacant).ToDictionary(Acceptor, _ => VoterState.Vacant),
+        Split(vacant).ToDictionary(Acceptor, _ => VoterState.Replaceable),
         [.. Split(candidates).Select(name => Candidate(name))]));
 
     private static string? Text(ImmutableArray<AcceptorId>? seats) =>

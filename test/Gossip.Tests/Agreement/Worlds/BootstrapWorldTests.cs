@@ -60,5 +60,5 @@ public sealed class BootstrapWorldTests
         return worlds.Values;
     }
 
-    private static BootstrapPlan Weaken(BootstrapPlan plan) => plan.Kind == BootstrapKind.Expected ? plan with { Expected = (plan.Of / 2) + 1 } : plan with { IsInferred = false };
+    private static BootstrapPlan Weaken(BootstrapPlan plan) => plan.Kind == BootstrapKind.Expected ? plan with { Expected = (plan.MaxNodes / 2) + 1 } : plan with { IsInferred = false };
 }

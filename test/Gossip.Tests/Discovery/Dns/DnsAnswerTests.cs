@@ -20,7 +20,7 @@ public sealed class DnsAnswerTests
     public void Lower_priorities_come_first()
     {
         var random = new SeededRandom(1);
-        var arranged = DnsAnswer.Arrange([Service("x", 20, 9), Service("x", 0, 0), Service("x", 10, 1), Service("x", 10, 5)], random.Next).Select(record => (int)record.Service.Priority);
+        var arranged = DnsAnswer.OrderByPriorityAndWeight([Service("x", 20, 9), Service("x", 0, 0), Service("x", 10, 1), Service("x", 10, 5)], random.Next).Select(record => (int)record.Service.Priority);
         Assert.Equal([0, 10, 10, 20], arranged);
     }
 
@@ -32,7 +32,7 @@ public sealed class DnsAnswerTests
         var first = new Dictionary<ushort, int>();
         for (var round = 0; round < rounds; round++)
         {
-            DnsRecord[] arranged = [.. DnsAnswer.Arrange([Service("x", 0, 60), Service("x", 0, 0), Service("x", 0, 30), Service("x", 0, 10)], random.Next)];
+            DnsRecord[] arranged = [.. DnsAnswer.OrderByPriorityAndWeight([Service("x", 0, 60), Service("x", 0, 0), Service("x", 0, 30), Service("x", 0, 10)], random.Next)];
             Assert.Equal(4, arranged.Distinct().Count());
             first[arranged[0].Service.Weight] = first.GetValueOrDefault(arranged[0].Service.Weight) + 1;
         }
@@ -45,7 +45,7 @@ public sealed class DnsAnswerTests
 
     [Fact]
     public void Root_target_means_that_the_service_does_not_exist() =>
-        Assert.Empty(DnsAnswer.Arrange([new DnsRecord("x", DnsType.Srv, 1) { Target = "" }], static _ => 0));
+        Assert.Empty(DnsAnswer.OrderByPriorityAndWeight([new DnsRecord("x", DnsType.Srv, 1) { Target = "" }], static _ => 0));
 
     private static DnsRecord Alias(string name, string target) => new(name, DnsType.Cname, 60) { Target = target };
 
@@ -53,7 +53,7 @@ public sealed class DnsAnswerTests
 
     private static (string, int) Follow(params DnsRecord[] answers)
     {
-        var answer = DnsAnswer.Of(new DnsResponse(1, new DnsQuestion("a", DnsType.Srv), DnsCode.NoError, false) { Answers = answers });
+        var answer = DnsAnswer.FromResponse(new DnsResponse(1, new DnsQuestion("a", DnsType.Srv), DnsCode.NoError, false) { Answers = answers });
         return (answer.Owner, answer.Records.Count);
     }
 }

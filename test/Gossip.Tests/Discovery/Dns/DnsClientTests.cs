@@ -84,7 +84,7 @@ public sealed class DnsClientTests
     {
         await using var silent = new FakeDns((_, _) => []);
         var clock = new TestClock();
-        var client = new DnsClient(() => new DnsSettings { Servers = [silent.Endpoint], Domains = ["x", "y"], Attempts = 2 }, clock, 1);
+        var client = new DnsClient(() => new DnsSettings { Servers = [silent.Endpoint], SearchDomains = ["x", "y"], Attempts = 2 }, clock, 1);
         var finding = client.FindServiceAsync("short", Token);
         for (var i = 1; i <= 2; i++)
         {
@@ -118,7 +118,7 @@ public sealed class DnsClientTests
             ("middle.example", _) => DnsBytes.Reply(query, answers: [DnsBytes.Alias("middle.example", "end.example"), DnsBytes.Service("end.example", 0, 0, 7001, "one.example")]),
             _ => DnsBytes.Reply(query, code: 2),
         }]);
-        var client = new DnsClient(() => new DnsSettings { Servers = [server.Endpoint], Domains = ["x", "y"] }, TimeProvider.System, 1);
+        var client = new DnsClient(() => new DnsSettings { Servers = [server.Endpoint], SearchDomains = ["x", "y"] }, TimeProvider.System, 1);
         Assert.Equal("one.example", (await client.FindServiceAsync("short", Token).InTime()).Single().Host);
         Assert.Equal(["short.x", "short.y", "middle.example"], server.Asked.Select(asked => asked.Name));
     }

@@ -37,7 +37,7 @@ public sealed class DnsExchangeTests
 
         Assert.Null(exchange.Next);
         Assert.Null(exchange.Response);
-        Assert.Null(exchange.Refusal);
+        Assert.Null(exchange.ErrorResponse);
         Assert.Equal("10.0.0.1:53: it is silent; 10.0.0.2:53: it is silent", exchange.Problem);
     }
 
@@ -72,7 +72,7 @@ public sealed class DnsExchangeTests
         var exchange = Exchange();
         Assert.True(exchange.OnReply(DnsBytes.Reply(DnsBytes.Query(1, "a.example", DnsBytes.A), code: 2)));
         Assert.Equal(Second, exchange.Next!.Server);
-        Assert.Equal(DnsCode.ServerFailure, exchange.Refusal!.Code);
+        Assert.Equal(DnsCode.ServerFailure, exchange.ErrorResponse!.Code);
         Assert.True(exchange.OnReply(DnsBytes.Reply(DnsBytes.Query(2, "a.example", DnsBytes.A), code: 3)));
         Assert.Equal(DnsCode.NoSuchName, exchange.Response!.Code);
     }

@@ -21,7 +21,7 @@ public sealed class DnsSettingsTests
             options ndots:5 edns0 timeout:7 attempts:3
             """);
         Assert.Equal(["10.96.0.10:53", "[2001:db8::53]:53", "10.0.0.3:53"], settings.Servers.Select(server => server.ToString()));
-        Assert.Equal(["default.svc.cluster.local", "svc.cluster.local"], settings.Domains);
+        Assert.Equal(["default.svc.cluster.local", "svc.cluster.local"], settings.SearchDomains);
         Assert.Equal((5, 3, TimeSpan.FromSeconds(7)), (settings.Dots, settings.Attempts, settings.Timeout));
     }
 
@@ -42,7 +42,7 @@ public sealed class DnsSettingsTests
     [InlineData("a.b.c", "a.b.c", "a.b.c.x", "a.b.c.y")]
     [InlineData("a.", "a")]
     public void Short_names_try_the_search_domains_first(string name, params string[] candidates) =>
-        Assert.Equal(candidates, new DnsSettings { Domains = ["x", "y"], Dots = 2 }.Candidates(name));
+        Assert.Equal(candidates, new DnsSettings { SearchDomains = ["x", "y"], Dots = 2 }.Candidates(name));
 
     [Theory]
     [InlineData("10.0.0.2", "10.0.0.2:53")]

@@ -32,7 +32,7 @@ public sealed class DnsmasqTests
         Assert.Contains(IPAddress.Loopback, targets[0].Addresses);
         Assert.Equal(Many, (await client.FindServiceAsync("_many._tcp.test", Token).InTime()).DistinctBy(target => target.Port).Count());
         Assert.Equal(["127.0.0.1", "::1"], (await client.FindHostAsync("alias.test", Token).InTime()).Select(ip => ip.ToString()));
-        Assert.Equal(["127.0.0.1"], (await new DnsClient(() => server.Settings with { Domains = ["nowhere.test", "test"] }, TimeProvider.System, 1).FindHostAsync("a", Token).InTime()).Where(ip => ip.AddressFamily == AddressFamily.InterNetwork).Select(ip => ip.ToString()));
+        Assert.Equal(["127.0.0.1"], (await new DnsClient(() => server.Settings with { SearchDomains = ["nowhere.test", "test"] }, TimeProvider.System, 1).FindHostAsync("a", Token).InTime()).Where(ip => ip.AddressFamily == AddressFamily.InterNetwork).Select(ip => ip.ToString()));
         var error = await Assert.ThrowsAsync<LookupException>(() => client.FindServiceAsync("_none._tcp.test", Token).InTime());
         Assert.Contains("no such name", error.Message, StringComparison.Ordinal);
     }

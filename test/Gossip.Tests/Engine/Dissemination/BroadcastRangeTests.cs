@@ -31,17 +31,17 @@ public sealed class BroadcastRangeTests
 
             Assert.True(BroadcastRange.TryRead(Written(window), out var range));
             Assert.Equal(instance, range.Origin);
-            for (var i = 0; i < range.Width; i++)
+            for (var i = 0; i < range.BitCount; i++)
             {
                 var sequence = range.First + (ulong)i;
                 Assert.Equal(kept.ContainsKey(sequence), range.Contains(sequence));
-                Assert.Equal(kept.GetValueOrDefault(sequence), BroadcastRange.Has(range.Large, i));
+                Assert.Equal(kept.GetValueOrDefault(sequence), BroadcastRange.IsSet(range.Large, i));
             }
 
             Assert.True(kept.Keys.All(sequence => sequence >= kept.Keys.Min()));
             Assert.Equal(kept.Keys.Min(), range.First);
             Assert.True(range.Contains(kept.Keys.Max()));
-            Assert.False(window.Holding[0].IsMoreThan(range));
+            Assert.False(window.ActiveOrigins[0].HasAnyNotIn(range));
         }
     }
 
@@ -52,8 +52,8 @@ public sealed class BroadcastRangeTests
         if (BroadcastRange.TryRead(input, out var range))
         {
             Assert.True(range.First != 0 && !range.Origin.Id.IsNone);
-            Assert.True(range.Width is > 0 and <= BroadcastLimits.PerOrigin);
-            Assert.True(range.First + (ulong)range.Width >= range.First);
+            Assert.True(range.BitCount is > 0 and <= BroadcastLimits.PerOrigin);
+            Assert.True(range.First + (ulong)range.BitCount >= range.First);
             Assert.True(range.Large.Length <= range.Held.Length);
         }
     });
@@ -78,7 +78,7 @@ public sealed class BroadcastRangeTests
         Span<byte> held = stackalloc byte[BroadcastRange.MaxBitmap];
         Span<byte> large = stackalloc byte[BroadcastRange.MaxBitmap];
         var writer = new WireWriter(new byte[256]);
-        BroadcastRange.WriteFields(ref writer, Assert.Single(window.Holding).ToRange(held, large));
+        BroadcastRange.WriteFields(ref writer, Assert.Single(window.ActiveOrigins).ToRange(held, large));
         return writer.Written.ToArray();
     }
 }

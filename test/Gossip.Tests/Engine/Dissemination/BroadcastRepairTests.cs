@@ -76,7 +76,7 @@ public sealed class BroadcastRepairTests
         Assert.Equal([TestNodes.Endpoint('b')], Of(a.Take(), MessageKind.BroadcastWant).Select(packet => packet.To));
         a.Advance(TimeSpan.FromTicks(1));
         Assert.Equal([TestNodes.Endpoint('d')], Of(a.Take(), MessageKind.BroadcastWant).Select(packet => packet.To));
-        a.Advance(Timing.AnswerTimeout * BroadcastLimits.MaxAsks);
+        a.Advance(Timing.AnswerTimeout * BroadcastLimits.MaxAttempts);
         Assert.Equal(0, a.Engine.BroadcastsWanted);
     }
 
@@ -211,7 +211,7 @@ public sealed class BroadcastRepairTests
         Broadcast(a, Size);
         Broadcast(a, Size);
         a.Do((engine, now) => Assert.Equal(BroadcastOutcome.Busy, engine.TryBroadcast(now, new byte[Size])));
-        a.Advance(Timing.Settling(4));
+        a.Advance(Timing.SpreadTime(4));
         Broadcast(a, Size);
         Assert.Equal(0, a.Options.BroadcastCounters.Dropped);
         Assert.Equal(3, a.Engine.Broadcasts.Count);
@@ -323,9 +323,9 @@ public sealed class BroadcastRepairTests
         {
             if (reader.Field == RangeField && BroadcastRange.TryRead(reader.Bytes, out var range))
             {
-                for (var i = 0; i < range.Width; i++)
+                for (var i = 0; i < range.BitCount; i++)
                 {
-                    if (BroadcastRange.Has(range.Held, i))
+                    if (BroadcastRange.IsSet(range.Held, i))
                     {
                         sequences.Add((int)range.First + i);
                     }

@@ -24,7 +24,7 @@ public sealed class BroadcastWindowTests
         Assert.InRange(BroadcastLimits.PerOrigin, 1, SequenceWindow.Size);
         Assert.True(BroadcastLimits.MaxBody >= MessageLimits.MaxPayloadSize + MessageLimits.MaxHeaderBytes + Room);
         Assert.True(BroadcastLimits.MaxFrame == MessageLimits.MaxFrameSize);
-        Assert.True(BroadcastLimits.MinBytes >= BroadcastLimits.OwnShare * BroadcastLimits.MaxBody);
+        Assert.True(BroadcastLimits.MinBytes >= BroadcastLimits.OwnShareDivisor * BroadcastLimits.MaxBody);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class BroadcastWindowTests
         Assert.Equal((1, 10), (_window.Count, _window.Bytes));
         _window.Expire(Length + Second);
         Assert.Equal((0, 0), (_window.Count, _window.Bytes));
-        Assert.Empty(_window.Holding);
+        Assert.Empty(_window.ActiveOrigins);
 
         Assert.False(_window.IsMissing(Origin, 1));
         Assert.False(_window.TryMark(Origin, 2));
@@ -103,7 +103,7 @@ public sealed class BroadcastWindowTests
         }
 
         Assert.Equal(BroadcastLimits.MaxKept, window.Count);
-        Assert.Equal(BroadcastLimits.MaxKept, window.Holding.Count);
+        Assert.Equal(BroadcastLimits.MaxKept, window.ActiveOrigins.Count);
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class BroadcastWindowTests
 
             Assert.Equal((model.Count, model.Sum(kept => kept.Size)), (_window.Count, _window.Bytes));
             Assert.All(model, kept => Assert.NotNull(Find(kept.Origin, kept.Sequence)));
-            Assert.Equal(model.Select(kept => kept.Origin).Distinct().Count(), _window.Holding.Count);
+            Assert.Equal(model.Select(kept => kept.Origin).Distinct().Count(), _window.ActiveOrigins.Count);
         }
     }
 

@@ -29,11 +29,11 @@ public class ViewDigestTests
             (context, member) => context.Table.SetState(member, MemberState.Leaving, 0),
             (context, member) => context.Table.SetState(member, MemberState.Dead, 0),
             (context, member) => context.Table.SetState(member, MemberState.Left, 0),
-            (_, member) => member.Reincarnate(TestNodes.Instance('c', generation: 2)),
+            (_, member) => member.BeginGeneration(TestNodes.Instance('c', generation: 2)),
             (_, member) =>
             {
                 member.Facts.Set(FactKind.Tag, "web", true, stamp: 1);
-                member.Changed();
+                member.MarkChanged();
             },
         ];
         foreach (var change in changes)

@@ -31,7 +31,7 @@ public sealed class WantedBroadcastsTests
     public void Unavailable_broadcast_is_forgotten_until_announced_again()
     {
         Note(1, 'b');
-        for (var i = 0; i < BroadcastLimits.MaxAsks; i++)
+        for (var i = 0; i < BroadcastLimits.MaxAttempts; i++)
         {
             Assert.Single(Ask('b'));
             _now += Timeout;
@@ -44,8 +44,8 @@ public sealed class WantedBroadcastsTests
     }
 
     [Theory]
-    [InlineData(false, BroadcastLimits.MaxSmallAsked)]
-    [InlineData(true, BroadcastLimits.MaxLargeAsked)]
+    [InlineData(false, BroadcastLimits.MaxSmallInFlight)]
+    [InlineData(true, BroadcastLimits.MaxLargeInFlight)]
     public void Open_requests_are_limited_and_each_arrival_allows_another(bool isLarge, int most)
     {
         for (ulong i = 1; i <= (ulong)most + 2; i++)
@@ -73,9 +73,9 @@ public sealed class WantedBroadcastsTests
         Note(1, 'b');
         Note(2, 'c');
         Ask('b');
-        _wanted.OnLost(TestNodes.Endpoint('c'), _now);
+        _wanted.OnConnectionLost(TestNodes.Endpoint('c'), _now);
         Assert.Empty(Take());
-        _wanted.OnLost(TestNodes.Endpoint('b'), _now);
+        _wanted.OnConnectionLost(TestNodes.Endpoint('b'), _now);
         Assert.Equal(2, Take().Count);
     }
 
@@ -105,7 +105,7 @@ public sealed class WantedBroadcastsTests
     }
 
     private void Note(ulong sequence, char holder, bool isLarge = false) =>
-        _wanted.Add(TestNodes.Instance('a'), sequence, TestNodes.Id(holder), isLarge, isFresh: false, _now);
+        _wanted.Add(TestNodes.Instance('a'), sequence, TestNodes.Id(holder), isLarge, isOffered: false, _now);
 
     private List<WantedBroadcast> Take()
     {
@@ -117,7 +117,7 @@ public sealed class WantedBroadcastsTests
     private List<WantedBroadcast> Ask(char member)
     {
         var due = Take();
-        due.ForEach(one => _wanted.OnAsked(one, TestNodes.Id(member), TestNodes.Endpoint(member), _now + Timeout));
+        due.ForEach(one => _wanted.OnRequested(one, TestNodes.Id(member), TestNodes.Endpoint(member), _now + Timeout));
         return due;
     }
 }

@@ -129,7 +129,7 @@ public class ClientContactTests
 
     private static EngineHarness Client()
     {
-        var client = new EngineHarness(TestNodes.Options('c') with { Endpoint = NodeEndpoint.Nowhere, Traits = MemberTraits.Client | MemberTraits.StreamOnly });
+        var client = new EngineHarness(TestNodes.Options('c') with { Endpoint = NodeEndpoint.NotListening, Traits = MemberTraits.Client | MemberTraits.StreamOnly });
         client.Do((engine, now) => engine.Start(now, joining: true));
         return client;
     }

@@ -15,7 +15,7 @@ public sealed class EncodedStatementTests
         var first = Write(member);
 
         Assert.Equal(first, Write(member));
-        Assert.True(_context.Table.IsOwnStatement(Body(first)));
+        Assert.True(_context.Table.MatchesCachedStatement(Body(first)));
     }
 
     [Fact]
@@ -28,11 +28,11 @@ public sealed class EncodedStatementTests
             member => _context.Table.SetState(member, MemberState.Dead, 0),
             member => member.Endpoint = TestNodes.Endpoint('x'),
             member => member.Traits = MemberTraits.StreamOnly,
-            member => member.Reincarnate(TestNodes.Instance('b', generation: 2)),
+            member => member.BeginGeneration(TestNodes.Instance('b', generation: 2)),
             member =>
             {
                 member.Facts.Set(FactKind.Tag, "web", true, stamp: 1);
-                member.Changed();
+                member.MarkChanged();
             },
         ];
         var member = _context.AddAlive('b');
@@ -41,7 +41,7 @@ public sealed class EncodedStatementTests
             var before = Write(member);
             change(member);
 
-            Assert.False(_context.Table.IsOwnStatement(Body(before)));
+            Assert.False(_context.Table.MatchesCachedStatement(Body(before)));
             Assert.NotEqual(before, Write(member));
             Assert.Equal(Fresh(member), Write(member));
             _context.Table.SetState(member, MemberState.Alive, 0);
@@ -62,7 +62,7 @@ public sealed class EncodedStatementTests
     public void Largest_statement_of_an_alive_member_fits_the_cache()
     {
         var member = _context.AddAlive('b');
-        member.Reincarnate(TestNodes.Instance('b', MemberStatement.MaxGeneration));
+        member.BeginGeneration(TestNodes.Instance('b', MemberStatement.MaxGeneration));
         member.Endpoint = new Gossip.Primitives.NodeEndpoint(UInt128.MaxValue, 1);
         member.Incarnation = MemberStatement.MaxIncarnation;
         member.Traits = MemberTraits.StreamOnly | MemberTraits.Forgotten;

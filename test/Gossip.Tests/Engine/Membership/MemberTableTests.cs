@@ -75,8 +75,8 @@ public sealed class MemberTableTests
         var member = context.AddAlive('b');
         for (ulong i = 1; i <= Churn; i++)
         {
-            member.Reincarnate(TestNodes.Instance('b', i));
-            facts.OnVersionHeard(member, i);
+            member.BeginGeneration(TestNodes.Instance('b', i));
+            facts.OnVersionReported(member, i);
         }
 
         Assert.Single(Waiting(facts));

@@ -43,7 +43,7 @@ public class FactSetReplicationTests
             {
                 network.Add(FactSetDriver.Delta(source, ref since, out written, random.Next(Header, Header + 200)));
             }
-            while (written == FactsWritten.Part && random.Next(4) != 0);
+            while (written == FactsWritten.Partial && random.Next(4) != 0);
 
             for (var i = random.Next(5); i > 0 && network.Count > 0; i--)
             {

@@ -165,7 +165,7 @@ public class FactSetTests
 
         var since = default(FactsPosition);
         FactSetDriver.Delta(set, ref since, out var written, FactsDelta.MaxHeaderSize + set.SizeInBytes);
-        Assert.Equal(FactsWritten.Rest, written);
+        Assert.Equal(FactsWritten.Complete, written);
         Assert.Equal(set.Position, since);
         Assert.Throws<MetadataLimitException>(() => set.Set(FactKind.Tag, "one more", true, 2000));
     }

@@ -107,7 +107,7 @@ public class FactsDeltaTests
             var outcome = replica.Apply(delta);
             allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
             outcomes[(int)outcome]++;
-            Assert.True(limits.AdmitReplica(replica.Count, replica.SizeInBytes), $"Input {i} of seed {Seed} broke the limits.");
+            Assert.True(limits.AllowsReplica(replica.Count, replica.SizeInBytes), $"Input {i} of seed {Seed} broke the limits.");
             Assert.True(allocated <= (MaxGrowthPerByte * (bytes.Length + replica.SizeInBytes)) + Slack, $"Input {i} of seed {Seed} took {allocated} bytes.");
             if (outcome == FactsOutcome.Refused)
             {

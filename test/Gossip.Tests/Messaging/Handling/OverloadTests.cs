@@ -28,7 +28,7 @@ public class OverloadTests
         await cluster.RunUntil(() => ran == 2 && cluster.Network.IsEmpty);
         b.Hanging = 2;
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
-        Assert.Equal(new TargetResult(b.Self, SendOutcome.Refused, Refusal.QueueFullThere), Assert.Single(refused.Targets));
+        Assert.Equal(new TargetResult(b.Self, SendOutcome.Refused, Refusal.TargetQueueFull), Assert.Single(refused.Targets));
         await cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)); // its handler has a slot of its own
         var dropped = b.Messages.Counters.Dropped;
         await a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, new SendOptions { Delivery = Delivery.BestEffort }, Token);
@@ -54,7 +54,7 @@ public class OverloadTests
         var first = a.Messages.SendAsync(Target.All, Type, payload, cancellationToken: Token).AsTask();
         await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, payload, cancellationToken: Token).AsTask());
-        Assert.Equal(Refusal.BytesFullThere, Assert.Single(refused.Targets).Error);
+        Assert.Equal(Refusal.TargetBufferFull, Assert.Single(refused.Targets).Error);
         release.SetResult();
         b.Hanging = 0;
         Assert.True((await cluster.Run(first)).Succeeded);

@@ -20,8 +20,8 @@ public class LanePeerTests
 
         peer.AddHandled(1);
         peer.AddHandled(2);
-        peer.Send(later: true);
-        peer.Send(later: true);
+        peer.Send(mayDefer: true);
+        peer.Send(mayDefer: true);
         cluster.Clock.Advance(TimeSpan.FromMilliseconds(10));
 
         Assert.Equal(1, cluster.Network.Frames);
@@ -39,17 +39,17 @@ public class LanePeerTests
         {
             var table = TableOf(cluster.Nodes[0], new MessagingOptions { MaxPending = 1 });
             var peer = new LanePeer(table, cluster.Nodes[1].Self);
-            Assert.True(table.TryTakePlace());
-            _ = peer.SendAsync(message, TimeSpan.FromSeconds(5), QueueFullMode.Wait, endsEarly: false, Token).AsTask();
+            Assert.True(table.TryAcquireSlot());
+            _ = peer.SendAsync(message, TimeSpan.FromSeconds(5), QueueFullMode.Wait, failsFast: false, Token).AsTask();
             var (isReady, isReturned) = (false, false);
             var other = Task.Run(
                 () =>
                 {
                     while (!Volatile.Read(ref isReturned))
                     {
-                        if (table.TryTakePlace())
+                        if (table.TryAcquireSlot())
                         {
-                            table.ReturnPlaces(1);
+                            table.ReleaseSlots(1);
                         }
 
                         Volatile.Write(ref isReady, true);
@@ -58,10 +58,10 @@ public class LanePeerTests
                 Token);
             SpinWait.SpinUntil(() => Volatile.Read(ref isReady));
             Volatile.Write(ref isReturned, true);
-            table.ReturnPlaces(1);
+            table.ReleaseSlots(1);
             await other;
 
-            Assert.False(table.TryTakePlace(), $"In round {round}, the call still waits beside a free place.");
+            Assert.False(table.TryAcquireSlot(), $"In round {round}, the call still waits beside a free place.");
             peer.Close();
         }
     }
@@ -77,7 +77,7 @@ public class LanePeerTests
         var packet = new byte[LaneFrame.HeaderRoom];
         ((IMessagingHost)earlier).Header().Write(packet);
         var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
-        new LaneHeader { Target = a.Self, Lane = 1, AckedLane = 1, Acked = 1, IsLost = true }.Write(ref writer);
+        new LaneHeader { Target = a.Self, Lane = 1, AckedLane = 1, Acked = 1, IsRefusal = true }.Write(ref writer);
 
         cluster.Network.Send(earlier, a.LocalEndpoint, packet.AsSpan(0, PacketHeader.Size + writer.Position), isFrame: true);
         var result = await cluster.Run(a.Messages.SendAsync(Target.Node(later.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
@@ -86,5 +86,5 @@ public class LanePeerTests
     }
 
     private static LaneTable TableOf(TestNode node, MessagingOptions? options = null) =>
-        new(node, new MessagingCounters(), new AnswersUnderWay(), options ?? new MessagingOptions());
+        new(node, new MessagingCounters(), new BackgroundWorkTracker(), options ?? new MessagingOptions());
 }

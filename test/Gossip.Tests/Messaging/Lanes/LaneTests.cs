@@ -47,14 +47,14 @@ public class LaneTests
                 network.RemoveAt(index);
                 Arrive(packet);
             }
-            else if (sender.HasUnderWay)
+            else if (sender.HasFramesInFlight)
             {
                 Arrive((Header(sender, null), [])); // after a silence
             }
         }
 
         Assert.Equal(Enumerable.Range(0, Messages), arrived);
-        sender.OnAcknowledged(receiver.Complete, receiver.Seen, out _);
+        sender.OnAcknowledged(receiver.ReceivedUpTo, receiver.HighestStamp, out _);
         Assert.Equal((0, false), (sender.Bytes, sender.HasUnsent));
 
         void Transmit((LaneHeader, byte[]) packet, ulong stamp)
@@ -85,7 +85,7 @@ public class LaneTests
 
             if (random.Next(3) != 0)
             {
-                sender.OnAcknowledged(receiver.Complete, receiver.Seen, out _);
+                sender.OnAcknowledged(receiver.ReceivedUpTo, receiver.HighestStamp, out _);
             }
         }
     }
@@ -111,11 +111,11 @@ public class LaneTests
     public void Lane_that_its_receiver_forgot_is_foreign()
     {
         var receiver = new IncomingLane();
-        Assert.Equal(LaneArrival.Foreign, receiver.Accept(new LaneHeader { Lane = 5, Number = 9, IsKnown = true }));
-        Assert.Equal(LaneArrival.Early, receiver.Accept(new LaneHeader { Lane = 5, Number = 2 }));
+        Assert.Equal(LaneArrival.UnknownLane, receiver.Accept(new LaneHeader { Lane = 5, Number = 9, IsEstablished = true }));
+        Assert.Equal(LaneArrival.OutOfOrder, receiver.Accept(new LaneHeader { Lane = 5, Number = 2 }));
         Assert.Equal(LaneArrival.Next, receiver.Accept(new LaneHeader { Lane = 6, Number = 1 }));
-        Assert.Equal(LaneArrival.Duplicate, receiver.Accept(new LaneHeader { Lane = 6, Number = 1, IsKnown = true }));
-        Assert.Equal(LaneArrival.Foreign, receiver.Accept(new LaneHeader { Lane = 5, Number = 1 }));
+        Assert.Equal(LaneArrival.Duplicate, receiver.Accept(new LaneHeader { Lane = 6, Number = 1, IsEstablished = true }));
+        Assert.Equal(LaneArrival.UnknownLane, receiver.Accept(new LaneHeader { Lane = 5, Number = 1 }));
     }
 
     /// <summary>The first transmissions of both frames may have been accepted, before the other node forgot the lane and refused the second one.</summary>
@@ -130,11 +130,11 @@ public class LaneTests
         }
 
         Assert.Equal(1UL, lane.FirstRefused(1));
-        Assert.True(lane.Find(2)!.IsUnhandled(lane.FirstRefused(1)));
+        Assert.True(lane.Find(2)!.IsKnownUnhandled(lane.FirstRefused(1)));
         lane.Rewind();
         OutgoingLane.EndSending(lane.Next()!);
 
-        Assert.False(lane.Find(2)!.IsUnhandled(lane.FirstRefused(1)));
+        Assert.False(lane.Find(2)!.IsKnownUnhandled(lane.FirstRefused(1)));
         Assert.Equal(0, lane.Restart(2, refused: 1));
     }
 
@@ -184,7 +184,7 @@ public class LaneTests
         Number = frame?.Number ?? 0,
         Stamp = frame?.Stamp ?? lane.NextStamp(),
         FirstCall = frame?.FirstCall ?? 0,
-        IsKnown = lane.IsKnown,
+        IsEstablished = lane.IsEstablished,
     };
 
     private static LaneMessage Number(int number)

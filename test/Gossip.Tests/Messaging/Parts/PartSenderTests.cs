@@ -107,7 +107,7 @@ public class PartSenderTests
 
     [Theory]
     [InlineData(Large, long.MaxValue, "MessagingOptions.MaxMessageBytes")]
-    [InlineData(MessageLimits.MaxMaxMessage, Large, "MessagingOptions.HandlerBytes")]
+    [InlineData(MessageLimits.MaxMessageBytesLimit, Large, "MessagingOptions.HandlerBytes")]
     public async Task Message_beyond_a_size_limit_throws_before_any_frame_is_sent(int maxMessage, long handlerBytes, string option)
     {
         var cluster = new TestCluster();
@@ -127,7 +127,7 @@ public class PartSenderTests
 
     [Theory]
     [InlineData(GossipMessaging.MaxMessageSize, long.MaxValue, "MessagingOptions.MaxMessageBytes")]
-    [InlineData(MessageLimits.MaxMaxMessage, GossipMessaging.MaxMessageSize, "MessagingOptions.HandlerBytes")]
+    [InlineData(MessageLimits.MaxMessageBytesLimit, GossipMessaging.MaxMessageSize, "MessagingOptions.HandlerBytes")]
     public async Task Target_with_a_lower_limit_refuses_and_names_the_option(int maxMessage, long handlerBytes, string option)
     {
         var cluster = new TestCluster();
@@ -165,7 +165,7 @@ public class PartSenderTests
         var sender = new PartSender(
             (_, _, _, _, _) => Task.FromResult((GoldenPackets.A, new Answer(Interlocked.Increment(ref asked) <= failures ? SendOutcome.Unreachable : SendOutcome.Handled))), clock);
         var payload = MessagePayload.FromBytes(new byte[Large]);
-        var sending = sender.SendAsync(GoldenPackets.A, sender.Cut(payload), payload.Encoded, TimeSpan.FromMinutes(1), Token);
+        var sending = sender.SendAsync(GoldenPackets.A, sender.CreatePartList(payload), payload.Encoded, TimeSpan.FromMinutes(1), Token);
         while (!sending.IsCompleted)
         {
             clock.AdvanceToNext();
@@ -181,7 +181,7 @@ public class PartSenderTests
         var clock = new TestClock();
         var sender = new PartSender((_, _, _, _, _) => Task.FromResult((GoldenPackets.A, Answer.Refused(Refusal.Overloaded))), clock);
         var payload = MessagePayload.FromBytes(new byte[Large]);
-        var sending = sender.SendAsync(GoldenPackets.A, sender.Cut(payload), payload.Encoded, TimeSpan.FromSeconds(10), Token);
+        var sending = sender.SendAsync(GoldenPackets.A, sender.CreatePartList(payload), payload.Encoded, TimeSpan.FromSeconds(10), Token);
         while (!sending.IsCompleted)
         {
             clock.AdvanceToNext();
@@ -207,10 +207,10 @@ public class PartSenderTests
         Assert.Equal(3L * PartFormat.PartSize, store.Bytes);
         Assert.Equal(Answer.Refused(Refusal.Overloaded), Assert.Throws<AnswerException>(() => store.OnPart(Part(id: 9, index: 0))).Answer);
         Assert.Contains("MessagingOptions.HandlerBytes allows 3145728 bytes", Assert.Throws<AnswerException>(() => store.OnPart(Part(id: 0, index: 9))).Answer.Error, StringComparison.Ordinal);
-        Assert.False(store.TryTake(GoldenPackets.A, new PartList(2, 1), [], out _)); // its part is not the first
-        Assert.False(store.TryTake(GoldenPackets.B, new PartList(0, 1), [], out _)); // another's
+        Assert.False(store.TryReassemble(GoldenPackets.A, new PartList(2, 1), [], out _)); // its part is not the first
+        Assert.False(store.TryReassemble(GoldenPackets.B, new PartList(0, 1), [], out _)); // another's
 
-        Assert.True(store.TryTake(GoldenPackets.A, new PartList(0, 1), [7], out var payload));
+        Assert.True(store.TryReassemble(GoldenPackets.A, new PartList(0, 1), [7], out var payload));
         Assert.Equal(PartFormat.PartSize + 1, payload.Length);
         Assert.Equal(2L * PartFormat.PartSize, store.Bytes);
 
@@ -233,7 +233,7 @@ public class PartSenderTests
             {
                 if (parts.Count == 0)
                 {
-                    Assert.True(store.TryTake(GoldenPackets.A, new PartList(id, Parts), [], out _));
+                    Assert.True(store.TryReassemble(GoldenPackets.A, new PartList(id, Parts), [], out _));
                     missing.Remove(id);
                 }
                 else if (TryPut(store, id, parts.Peek()))

@@ -35,7 +35,7 @@ public class MessageTypeRegistryTests
 
         Assert.Throws<MessageTypeException>(() => types.Register<Google.Protobuf.WellKnownTypes.Duration>(MessageTypeNumber.FirstUser, ProtobufCodec.Default));
 
-        Assert.False(types.IsKnown((int)PayloadKind.Protobuf));
+        Assert.False(types.IsKnownCodec((int)PayloadKind.Protobuf));
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public class MessageTypeRegistryTests
     [InlineData("aaaaaaaaa😀", "aaaaaaaaa")]
     public void Error_text_is_cut_at_a_whole_character(string text, string expected)
     {
-        Assert.Equal(expected, MessageLimits.Cut(text, 12));
+        Assert.Equal(expected, MessageLimits.Truncate(text, 12));
         Assert.True(Encoding.UTF8.GetByteCount(expected) <= 12);
     }
 }

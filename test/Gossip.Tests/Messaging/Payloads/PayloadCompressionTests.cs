@@ -166,7 +166,7 @@ public sealed class PayloadCompressionTests
         using var handler = b.Messages.Handle(Type, (_, _) => default);
         var compression = new PayloadCompression(With(BrotliCompressor.Default));
         var good = compression.CompressForAll(MessagePayload.FromBytes(new byte[4096]));
-        Assert.Equal(1, good.Compression);
+        Assert.Equal(1, good.CompressorId);
         Assert.Null(await SendAsync(good));
         Assert.Contains("4097 bytes, but the receiver's MessagingOptions.MaxInflatedSize allows 4096", await SendAsync(compression.CompressForAll(MessagePayload.FromBytes(new byte[4097]))), StringComparison.Ordinal);
         Assert.Contains("2147483647 bytes", await SendAsync(WithSize(good, int.MaxValue)), StringComparison.Ordinal);
@@ -185,7 +185,7 @@ public sealed class PayloadCompressionTests
         {
             var bytes = payload.Encoded.ToArray();
             BinaryPrimitives.WriteInt32LittleEndian(bytes, size);
-            return payload.Compressed(payload.Compression, bytes);
+            return payload.Compressed(payload.CompressorId, bytes);
         }
     }
 
@@ -196,7 +196,7 @@ public sealed class PayloadCompressionTests
     public void Documented_compressed_payloads_are_readable(int id, string hex)
     {
         var compression = new PayloadCompression(With(SnappyCompressor.Default));
-        Assert.True(compression.TryOpen(id, Convert.FromHexString(hex), out var payload, out _));
+        Assert.True(compression.TryDecode(id, Convert.FromHexString(hex), out var payload, out _));
         Assert.Equal(new string('a', 100), Encoding.UTF8.GetString(payload));
     }
 
@@ -229,7 +229,7 @@ public sealed class PayloadCompressionTests
         var reply = await cluster.Run(cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, MessagePayload.FromText(Text), cancellationToken: Token));
         Assert.Equal(Text, reply.ReadText());
         Assert.True(sizes.Max() > Large);
-        var broken = new MessagePayload(PayloadKind.Text, new byte[] { 100, 0, 0, 0, 1 }, compression: 64);
+        var broken = new MessagePayload(PayloadKind.Text, new byte[] { 100, 0, 0, 0, 1 }, compressorId: 64);
         var error = await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.Run(cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, broken, cancellationToken: Token)));
         Assert.Contains(Refusal.Malformed, error.Message, StringComparison.Ordinal);
     }
@@ -237,15 +237,15 @@ public sealed class PayloadCompressionTests
     [Fact]
     public void Invalid_compression_options_throw()
     {
-        Assert.Throws<ArgumentOutOfRangeException>(() => new MessagingOptions { CompressAbove = 63 }.Checked());
-        Assert.Throws<ArgumentOutOfRangeException>(() => new MessagingOptions { MaxInflatedSize = 1023 }.Checked());
-        Assert.Throws<ArgumentException>(() => With(BrotliCompressor.Default, BrotliCompressor.Default).Checked());
+        Assert.Throws<ArgumentOutOfRangeException>(() => new MessagingOptions { CompressAbove = 63 }.Validate());
+        Assert.Throws<ArgumentOutOfRangeException>(() => new MessagingOptions { MaxInflatedSize = 1023 }.Validate());
+        Assert.Throws<ArgumentException>(() => With(BrotliCompressor.Default, BrotliCompressor.Default).Validate());
         foreach (var id in new[] { -1, 0, 1, 256 })
         {
-            Assert.Throws<ArgumentException>(() => With(new Nothing(id)).Checked());
+            Assert.Throws<ArgumentException>(() => With(new Nothing(id)).Validate());
         }
 
-        With(new Nothing(64)).Checked();
+        With(new Nothing(64)).Validate();
     }
 
     /// <summary>Records the size of each packet once. The cluster's clock runs on while a payload is compressed, so some packets are sent again.</summary>
@@ -284,7 +284,7 @@ public sealed class PayloadCompressionTests
         var reader = new Gossip.Wire.WireReader(packet.AsSpan(Gossip.Wire.PacketHeader.Size));
         while (reader.Next())
         {
-            if (reader.Field == (int)Gossip.Wire.MessageKind.Envelope && Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, call: 1, created: 0, out var envelope))
+            if (reader.Field == (int)Gossip.Wire.MessageKind.Envelope && Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, sequence: 1, created: 0, out var envelope))
             {
                 return envelope.Compression;
             }

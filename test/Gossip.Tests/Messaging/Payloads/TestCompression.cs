@@ -13,7 +13,7 @@ internal static class TestCompression
         var options = new MessagingOptions { CompressAbove = Least };
         options.Compressors.Add(BrotliCompressor.Default);
         var compressed = new PayloadCompression(options).CompressForAll(payload);
-        Assert.NotEqual(PayloadCompression.None, compressed.Compression);
+        Assert.NotEqual(PayloadCompression.None, compressed.CompressorId);
         return compressed;
     }
 }

@@ -27,7 +27,7 @@ public class ArrivalOrderTests
             }
 
             var isNew = arrived.Add(sequence);
-            order.Arrive(sequence, oldest);
+            order.RecordArrival(sequence, oldest);
             if (isNew && random.Next(3) != 0)
             {
                 order.Hold(sequence, default);
@@ -41,7 +41,7 @@ public class ArrivalOrderTests
             }
 
             Assert.False(held.Count > 0 && IsComplete(held.Min), "One is held for nothing.");
-            Assert.Equal(held.Count, order.Held);
+            Assert.Equal(held.Count, order.HeldCount);
         }
 
         bool IsComplete(ulong sequence)
@@ -62,11 +62,11 @@ public class ArrivalOrderTests
     public void Duplicate_raises_the_oldest_number_but_is_no_arrival()
     {
         var order = new ArrivalOrder();
-        order.Raise(5); // the second copy of 5, whose first one another thread is about to bring
-        order.Arrive(6, 5);
+        order.AdvanceOldest(5); // the second copy of 5, whose first one another thread is about to bring
+        order.RecordArrival(6, 5);
         Assert.False(order.IsNext(6));
-        Assert.True(order.IsPast(4)); // was given up, and comes too late
-        order.Arrive(5, 5);
+        Assert.True(order.IsTooLate(4)); // was given up, and comes too late
+        order.RecordArrival(5, 5);
         Assert.True(order.IsNext(6));
     }
 
@@ -74,9 +74,9 @@ public class ArrivalOrderTests
     public void Messages_with_extreme_sequence_numbers_are_released()
     {
         var order = new ArrivalOrder();
-        order.Arrive(ulong.MaxValue, 1);
-        order.Arrive(ulong.MaxValue, ulong.MaxValue);
-        order.Arrive(1, 1);
+        order.RecordArrival(ulong.MaxValue, 1);
+        order.RecordArrival(ulong.MaxValue, ulong.MaxValue);
+        order.RecordArrival(1, 1);
         order.Hold(1, default);
         order.Hold(ulong.MaxValue, default);
         Assert.True(order.TryRelease(out _));

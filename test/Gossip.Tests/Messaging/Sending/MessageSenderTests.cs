@@ -249,7 +249,7 @@ public class MessageSenderTests
         Assert.Equal((b.Self, SendOutcome.Refused), (refused.Target, refused.Outcome));
         Assert.StartsWith("unknown codec 77: add it", refused.Error, StringComparison.Ordinal);
         await Assert.ThrowsAsync<UnknownEncodingException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, strange, cancellationToken: Token)));
-        var squeezed = new MessagePayload(PayloadKind.Json, new byte[5], compression: 99);
+        var squeezed = new MessagePayload(PayloadKind.Json, new byte[5], compressorId: 99);
         result = await cluster.Run(a.Messages.SendAsync(Target.All, Type, squeezed, cancellationToken: Token).AsTask());
         Assert.StartsWith("unknown compression 99: add it", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
         Assert.Contains("99", (await Assert.ThrowsAsync<UnknownEncodingException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, squeezed, cancellationToken: Token)))).Message, StringComparison.Ordinal);
@@ -331,7 +331,7 @@ public class MessageSenderTests
         var cluster = TestCluster.Of(1, options: new MessagingOptions { MaxPending = Clients });
         var a = cluster.Nodes[0];
         a.HasDeafClients = true;
-        var options = new SendOptions { EndsEarly = true };
+        var options = new SendOptions { FailsFast = true };
         var sends = Enumerable.Range(1000, Clients)
             .Select(number => a.Messages.SendAsync(Target.Node(new NodeId((UInt128)(uint)number)), Type, MessagePayload.FromBytes(new byte[1]), options, Token).AsTask())
             .ToArray();

@@ -157,7 +157,7 @@ public sealed class GossipStreamTests
         var written = 0;
         var held = WriteWithoutEndAsync();
         var other = await accepted.Task.InTime();
-        await Awaiting.UntilAsync(() => other.Received == window);
+        await Awaiting.UntilAsync(() => other.BytesReceived == window);
 
         // The writer is held, and everything else goes on: more than the held stream could have sent meanwhile.
         for (var i = 0; i < 20; i++)
@@ -167,7 +167,7 @@ public sealed class GossipStreamTests
         }
 
         Assert.False(held.IsCompleted);
-        Assert.Equal(window, other.Received);
+        Assert.Equal(window, other.BytesReceived);
         Assert.InRange(written, window, window + buffer);
         end.SetResult(); // the handler ends, so the writer stops
         await held.InTime();
@@ -257,7 +257,7 @@ public sealed class GossipStreamTests
         bomb.Input.AdvanceTo(read.Buffer.Start);
 
         // The bytes of the peer's pipe below the compression: none that a compressor writes.
-        HostileStreamTests.Forge(a, b, stream.Key, offset: bomb.Received, Enumerable.Repeat((byte)0xff, 1000).ToArray());
+        HostileStreamTests.Forge(a, b, stream.Key, offset: bomb.BytesReceived, Enumerable.Repeat((byte)0xff, 1000).ToArray());
         await Assert.ThrowsAsync<StreamAbortedException>(async () =>
         {
             while (true)

@@ -112,7 +112,7 @@ public sealed class HostileStreamTests
         await using var stream = await a.OpenAsync(b, Type);
         await using var other = await a.OpenAsync(b, Type);
         await stream.Output.WriteAsync(new byte[100], Token);
-        await Awaiting.UntilAsync(() => accepted.Count == 2 && accepted[stream.Key.Number].Received == 100);
+        await Awaiting.UntilAsync(() => accepted.Count == 2 && accepted[stream.Key.Number].BytesReceived == 100);
 
         switch (violation)
         {
@@ -180,8 +180,8 @@ public sealed class HostileStreamTests
         var dropped = b.Streams.Counters.Dropped.Value;
         foreach (var kind in new[] { MessageKind.StreamData, MessageKind.StreamCredit, MessageKind.StreamEnd, MessageKind.StreamStop, MessageKind.StreamReset })
         {
-            Send(a, b, packet => StreamPacket.WriteFrame(packet, Header(a), kind, new StreamKey(77, IsOwn: true)));
-            Send(a, b, packet => StreamPacket.WriteFrame(packet, Header(a), kind, stream.Key with { IsOwn = false }));
+            Send(a, b, packet => StreamPacket.WriteFrame(packet, Header(a), kind, new StreamKey(77, IsLocallyOpened: true)));
+            Send(a, b, packet => StreamPacket.WriteFrame(packet, Header(a), kind, stream.Key with { IsLocallyOpened = false }));
         }
 
         Send(a, b, packet => Copy(packet, StreamPacket.WriteOpen(Header(a), new DeliveryAddress(b.Instance, stream.Key.Number), Type, 1000, 0, null)));

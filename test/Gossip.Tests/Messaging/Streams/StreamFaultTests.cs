@@ -271,7 +271,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
         await cancelled.Task.InTime();
         Assert.Equal(StreamAbortReason.Stopping, (await held.FailsAsync()).Reason);
         await patient.DisposeAsync();
-        await Awaiting.UntilAsync(() => a.Streams.Kept == 0);
+        await Awaiting.UntilAsync(() => a.Streams.TrackedEntryCount == 0);
     }
 
     /// <summary>Opens a stream from the first node to the last, and shows both its ends. The handler ends by <see cref="EndAsync"/> and <see cref="NothingLeftAsync"/>.</summary>

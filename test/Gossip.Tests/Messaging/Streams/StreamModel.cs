@@ -16,7 +16,7 @@ internal sealed class StreamModel
 
     public ModelEnd[] Ends { get; }
 
-    public bool IsOver => Ends.All(end => end.State.IsOver);
+    public bool IsOver => Ends.All(end => end.State.IsFinished);
 
     /// <summary>Does one thing that can happen now, drawn at random.</summary>
     public void Step(Random random)
@@ -50,7 +50,7 @@ internal sealed class StreamModel
 
         public StreamState State { get; } = new(Window, Window, owesAnswer);
 
-        public Queue<(StreamStepFrame Saying, byte[] Bytes)> Out { get; } = new();
+        public Queue<(OutgoingStreamFrame Saying, byte[] Bytes)> Out { get; } = new();
 
         public Queue<byte> Pending { get; } = new();
 
@@ -88,12 +88,12 @@ internal sealed class StreamModel
         public void Say()
         {
             var saying = State.Next(Pending.Count, _written == Total);
-            if (saying.Step == StreamStep.None)
+            if (saying.Kind == StreamFrameKind.None)
             {
                 return;
             }
 
-            var payload = new byte[saying.Step == StreamStep.Data ? saying.Length : 0];
+            var payload = new byte[saying.Kind == StreamFrameKind.Data ? saying.Length : 0];
             for (var i = 0; i < payload.Length; i++)
             {
                 payload[i] = Pending.Dequeue();
@@ -103,36 +103,36 @@ internal sealed class StreamModel
             Out.Enqueue((saying, payload));
         }
 
-        public void Hear((StreamStepFrame Saying, byte[] Bytes) frame)
+        public void Hear((OutgoingStreamFrame Saying, byte[] Bytes) frame)
         {
             var (saying, payload) = frame;
-            switch (saying.Step)
+            switch (saying.Kind)
             {
-                case StreamStep.Data:
+                case StreamFrameKind.Data:
                     Assert.Null(State.OnData(saying.Offset, payload.Length));
-                    if (!State.Discards)
+                    if (!State.IsDiscardingInput)
                     {
                         Array.ForEach(payload, Unread.Enqueue);
                     }
 
                     MaxUnread = Math.Max(MaxUnread, Unread.Count);
                     break;
-                case StreamStep.Credit:
+                case StreamFrameKind.Credit:
                     State.OnCredit(saying.Offset);
                     break;
-                case StreamStep.End:
+                case StreamFrameKind.End:
                     Assert.Null(State.OnEnd(saying.Offset));
                     GotEnd = true;
                     Ended = saying.Ending;
                     break;
-                case StreamStep.Stop:
+                case StreamFrameKind.Stop:
                     State.OnStop();
                     break;
-                case StreamStep.Reset:
+                case StreamFrameKind.Reset:
                     Ended = saying.Ending;
                     State.Close();
                     break;
-                case StreamStep.Answer:
+                case StreamFrameKind.Answer:
                     break;
                 default:
                     Assert.Fail($"{name} heard {saying}");

@@ -80,31 +80,31 @@ public sealed class StreamStateTests
     [Fact]
     public void Sender_stops_at_the_window_until_it_receives_credit()
     {
-        var sender = new StreamState(Window, Window, owesAnswer: false);
+        var sender = new StreamState(Window, Window, isAnswerPending: false);
         var first = sender.Next(1000, completed: false);
-        Assert.Equal(new StreamStepFrame(StreamStep.Data, 0, Window), first);
+        Assert.Equal(new OutgoingStreamFrame(StreamFrameKind.Data, 0, Window), first);
         sender.OnSent(first);
-        Assert.Equal(StreamStep.None, sender.Next(1000, completed: false).Step);
-        Assert.Equal(StreamStep.None, sender.Next(1000, completed: true).Step);
+        Assert.Equal(StreamFrameKind.None, sender.Next(1000, completed: false).Kind);
+        Assert.Equal(StreamFrameKind.None, sender.Next(1000, completed: true).Kind);
 
         sender.OnCredit(Window + 1);
         sender.OnCredit(Window); // credit never shrinks
-        Assert.Equal(new StreamStepFrame(StreamStep.Data, Window, 1), sender.Next(1000, completed: false));
+        Assert.Equal(new OutgoingStreamFrame(StreamFrameKind.Data, Window, 1), sender.Next(1000, completed: false));
     }
 
     [Fact]
     public void Credit_is_sent_after_half_a_window_and_not_after_the_end()
     {
-        var receiver = new StreamState(Window, Window, owesAnswer: false);
+        var receiver = new StreamState(Window, Window, isAnswerPending: false);
         Assert.Null(receiver.OnData(0, Window));
         receiver.Consume((Window / 2) - 1);
         Assert.False(receiver.IsUrgent);
         receiver.Consume(1);
         Assert.True(receiver.IsUrgent);
-        Assert.Equal(new StreamStepFrame(StreamStep.Credit, Window + (Window / 2)), receiver.Next(0, completed: false));
+        Assert.Equal(new OutgoingStreamFrame(StreamFrameKind.Credit, Window + (Window / 2)), receiver.Next(0, completed: false));
 
         Assert.Null(receiver.OnEnd(Window));
-        Assert.Equal(StreamStep.None, receiver.Next(0, completed: false).Step);
+        Assert.Equal(StreamFrameKind.None, receiver.Next(0, completed: false).Kind);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class StreamStateTests
 
         static StreamState Receiver()
         {
-            var state = new StreamState(Window, Window, owesAnswer: false);
+            var state = new StreamState(Window, Window, isAnswerPending: false);
             Assert.Null(state.OnData(0, 10));
             return state;
         }
@@ -132,24 +132,24 @@ public sealed class StreamStateTests
     [Fact]
     public void Answer_is_sent_before_a_reset()
     {
-        var state = new StreamState(Window, Window, owesAnswer: true);
+        var state = new StreamState(Window, Window, isAnswerPending: true);
         state.Abort(StreamEnd.Stopping);
         var answer = state.Next(10, completed: true);
-        Assert.Equal(StreamStep.Answer, answer.Step);
+        Assert.Equal(StreamFrameKind.Answer, answer.Kind);
         state.OnSent(answer);
-        Assert.Equal(StreamStep.Reset, state.Next(10, completed: true).Step);
+        Assert.Equal(StreamFrameKind.Reset, state.Next(10, completed: true).Kind);
     }
 
     [Fact]
     public void Stream_is_over_only_after_all_bytes_are_read()
     {
-        var state = new StreamState(Window, Window, owesAnswer: false);
+        var state = new StreamState(Window, Window, isAnswerPending: false);
         state.OnSent(state.Next(0, completed: true));
         Assert.Null(state.OnData(0, 10));
         Assert.Null(state.OnEnd(10));
-        Assert.False(state.IsOver);
+        Assert.False(state.IsFinished);
         state.Consume(10);
-        Assert.True(state.IsOver);
+        Assert.True(state.IsFinished);
     }
 
     [Fact]
@@ -191,6 +191,6 @@ public sealed class StreamStateTests
         Assert.False(idle.IsCompleted);
         quota.Remove(c);
         await idle;
-        Assert.Equal((0, 0), (quota.Count, quota.Peers));
+        Assert.Equal((0, 0), (quota.Count, quota.PeerCount));
     }
 }

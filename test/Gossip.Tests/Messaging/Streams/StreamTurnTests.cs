@@ -55,7 +55,7 @@ public sealed class StreamTurnTests
         (MessageKind Kind, ulong Number)[] Give(int room)
         {
             connection.Room = room;
-            b.Streams.OnRoom(connection);
+            b.Streams.OnSendSpaceAvailable(connection);
             return connection.Take();
         }
     }

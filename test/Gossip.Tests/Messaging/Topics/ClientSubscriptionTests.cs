@@ -47,7 +47,7 @@ public sealed class ClientSubscriptionTests
         _bytes = 0;
         await _cluster.Run(Task.Delay(ClientProxies.Lease * 4, _cluster.Clock, Token));
         Assert.InRange(_bytes, 1, all); // for 20 renewals
-        Assert.Equal(Many, _member.Messages.Topics.Subscriptions);
+        Assert.Equal(Many, _member.Messages.Topics.SubscriptionCount);
     }
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class ClientSubscriptionTests
         await SubscribeAsync("a");
         await SubscribeAsync("b");
         _member.Client = null; // the connection is lost
-        await _cluster.RunUntil(() => _member.Messages.Topics.Subscriptions == 0);
+        await _cluster.RunUntil(() => _member.Messages.Topics.SubscriptionCount == 0);
         _member.Client = _client.Self;
         await SubscribeAsync("c");
         Assert.Equal("1 1 1", await PublishAsync("a", "b", "c"));

@@ -100,7 +100,7 @@ public class GossipTopicsTests
             }
         }
 
-        Assert.All(nodes, node => Assert.Equal(0, node.Topics.Subscriptions));
+        Assert.All(nodes, node => Assert.Equal(0, node.Topics.SubscriptionCount));
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public class GossipTopicsTests
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => SubscribeAsync(a, $"many.{i}", heard, "a")));
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => PublishAsync(b, $"many.{i}").AsTask()));
         Assert.Equal(100, heard.Distinct().Count());
-        Assert.Equal(100, a.Topics.Subscriptions);
+        Assert.Equal(100, a.Topics.SubscriptionCount);
     }
 
     [Fact]
@@ -146,13 +146,13 @@ public class GossipTopicsTests
         await SubscribeAsync(subscriber, "t.>", heard, "s");
 
         var late = await cluster.AddAsync();
-        await Awaiting.UntilAsync(() => late.Topics.KnownMembers == 1);
+        await Awaiting.UntilAsync(() => late.Topics.KnownMemberCount == 1);
         Assert.Equal(Handled(subscriber), Outcomes(await PublishAsync(late, "t.late")));
 
         var address = LocalCluster.Address(other);
         await cluster.KillAsync(other);
         var again = await cluster.AddAsync(options => options.BindAddress = address);
-        await Awaiting.UntilAsync(() => again.Topics.KnownMembers == 1);
+        await Awaiting.UntilAsync(() => again.Topics.KnownMemberCount == 1);
         Assert.Equal(Handled(subscriber), Outcomes(await PublishAsync(again, "t.again")));
         Assert.Equal(["s t.again", "s t.late"], Taken(heard));
     }
@@ -167,12 +167,12 @@ public class GossipTopicsTests
         await b.LeaveAsync(Token);
         await Awaiting.UntilAsync(() => a.View.Find(b.Id)!.State == MemberState.Left);
         Assert.True((await PublishAsync(a, "t")).IsEmpty);
-        await Awaiting.UntilAsync(() => a.Topics.KnownMembers == 0);
+        await Awaiting.UntilAsync(() => a.Topics.KnownMemberCount == 0);
         await Assert.ThrowsAsync<GossipStateException>(() => SubscribeAsync(b, "u", heard, "b"));
         await Assert.ThrowsAsync<GossipStateException>(() => PublishAsync(b, "t").AsTask());
 
         await b.JoinAsync([LocalCluster.Address(a)], Token);
-        await Awaiting.UntilAsync(() => a.Topics.KnownMembers == 1);
+        await Awaiting.UntilAsync(() => a.Topics.KnownMemberCount == 1);
         Assert.Equal(Handled(b), Outcomes(await PublishAsync(a, "t")));
     }
 
@@ -204,7 +204,7 @@ public class GossipTopicsTests
         Assert.True((await PublishAsync(a, "t.1")).Succeeded);
         Assert.True((await PublishAsync(a, "t.2")).Succeeded);
         var refused = Assert.Single((await PublishAsync(a, "t.3")).Targets);
-        Assert.Equal((SendOutcome.Refused, TopicInbox.Full), (refused.Outcome, refused.Error));
+        Assert.Equal((SendOutcome.Refused, TopicInbox.FullReason), (refused.Outcome, refused.Error));
 
         await using var reader = inbox.GetAsyncEnumerator(Token);
         Assert.True(await reader.MoveNextAsync());
@@ -311,7 +311,7 @@ public class GossipTopicsTests
         var error = await Assert.ThrowsAsync<SubscribeException>(() => a.Topics.SubscribeAsync("t", (_, _) => default, options, Token));
         Assert.Equal([c.Instance], error.Unanswered);
         Assert.Contains("'t'", error.Message, StringComparison.Ordinal);
-        Assert.Equal(0, a.Topics.Subscriptions);
+        Assert.Equal(0, a.Topics.SubscriptionCount);
         await Awaiting.UntilAsync(async () => (await PublishAsync(b, "t")).IsEmpty); // all members know that the subscription ended
 
         var subscribing = a.Topics.SubscribeAsync("t", (_, _) => default, new SubscribeOptions { Timeout = TimeSpan.FromMinutes(1) }, Token);
@@ -322,7 +322,7 @@ public class GossipTopicsTests
         using var given = new CancellationTokenSource();
         await given.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => a.Topics.SubscribeAsync("u", (_, _) => default, cancellationToken: given.Token));
-        Assert.Equal(1, a.Topics.Subscriptions);
+        Assert.Equal(1, a.Topics.SubscriptionCount);
     }
 
     [Fact]
@@ -346,7 +346,7 @@ public class GossipTopicsTests
         }
 
         await Assert.ThrowsAsync<SubscriptionLimitException>(() => node.Topics.SubscribeAsync("one.more", (_, _) => default, cancellationToken: Token));
-        Assert.Equal(GossipTopics.MaxSubscriptions, node.Topics.Subscriptions);
+        Assert.Equal(GossipTopics.MaxSubscriptions, node.Topics.SubscriptionCount);
         Assert.True((await PublishAsync(node, "one.more")).IsEmpty);
     }
 

@@ -19,7 +19,7 @@ public class PublicationProgressTests
         Assert.Equal([Nodes[0], Nodes[2], Nodes[4], Nodes[1]], Candidates(3));
         Assert.Equal(4, Candidates(-1).Length);
 
-        NodeInstance[] Candidates(int turn) => [.. PublicationPlan.For(group, StateOf, _ => turn).Groups.Single().Candidates];
+        NodeInstance[] Candidates(int turn) => [.. PublicationPlan.Create(group, StateOf, _ => turn).Groups.Single().Candidates];
 
         static MemberState StateOf(NodeInstance node) => node == Nodes[1] ? MemberState.Suspect : node == Nodes[3] ? MemberState.Leaving : MemberState.Alive;
     }
@@ -31,14 +31,14 @@ public class PublicationProgressTests
         var progress = new PublicationProgress(plan);
         var first = progress.Next();
         Assert.Equal([[Nodes[2]], [Nodes[0]]], first.Select(errand => errand.Nodes));
-        Assert.Same(first[0].Duties, first[1].Duties); // so it is encoded once
+        Assert.Same(first[0].GroupRecipients, first[1].GroupRecipients); // so it is encoded once
         progress.Report(first[0], Nodes[2], SendOutcome.Handled, null);
         progress.Report(first[1], Nodes[0], SendOutcome.NoHandler, "why");
 
         var second = progress.Next();
         Assert.Equal([[Nodes[1]], [Nodes[0]]], second.Select(errand => errand.Nodes));
         Assert.True(second[0].GroupsOnly);
-        Assert.Equal((false, 0), (second[1].GroupsOnly, second[1].Duties.Count));
+        Assert.Equal((false, 0), (second[1].GroupsOnly, second[1].GroupRecipients.Count));
         progress.Report(second[0], Nodes[1], SendOutcome.Handled, null);
         progress.Report(second[1], Nodes[0], SendOutcome.Handled, null);
         Assert.Empty(progress.Next());
@@ -69,7 +69,7 @@ public class PublicationProgressTests
                 {
                     var outcome = Enum.GetValues<SendOutcome>()[random.Next(8)];
                     var mayHaveHandled = outcome is not (SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused) ? 1 : 0;
-                    foreach (var duty in errand.Duties.Where(duty => duty.Node == node.Id))
+                    foreach (var duty in errand.GroupRecipients.Where(duty => duty.Node == node.Id))
                     {
                         Assert.Contains(new Subscriber(node, duty.Group), found);
                         Assert.True(tried.Add((duty.Group, node)), $"seed {seed}: {duty.Group} tries {node} again");
@@ -98,5 +98,5 @@ public class PublicationProgressTests
         }
     }
 
-    private static PublicationPlan Plan(Subscriber[] found) => PublicationPlan.For(found, _ => MemberState.Alive, _ => 0);
+    private static PublicationPlan Plan(Subscriber[] found) => PublicationPlan.Create(found, _ => MemberState.Alive, _ => 0);
 }

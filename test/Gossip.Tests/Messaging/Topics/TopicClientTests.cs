@@ -42,7 +42,7 @@ public class TopicClientTests
 
         // Its own comes once, too, though its member could forward it.
         narrow.Clear();
-        await Awaiting.UntilAsync(() => client.Topics.KnownMembers == 1);
+        await Awaiting.UntilAsync(() => client.Topics.KnownMemberCount == 1);
         Assert.True((await PublishAsync(client, "t.2", "y")).Succeeded);
         Assert.Equal([$"{client.Instance} t.2 y"], narrow);
 
@@ -102,13 +102,13 @@ public class TopicClientTests
         await using var client = await StartAsync(cluster);
         var heard = new ConcurrentQueue<string>();
         await SubscribeAsync(client, "t", heard);
-        var attendant = cluster.Nodes.Single(node => node.Topics.Subscriptions == 1);
+        var attendant = cluster.Nodes.Single(node => node.Topics.SubscriptionCount == 1);
         await cluster.KillAsync(attendant);
 
         var publisher = cluster.Nodes.Last();
         await Awaiting.UntilAsync(async () => (await PublishAsync(publisher, "t", "x")) is { IsEmpty: false, Succeeded: true });
         Assert.NotEmpty(heard);
-        Assert.Equal(1, cluster.Nodes.Sum(node => node.Topics.Subscriptions));
+        Assert.Equal(1, cluster.Nodes.Sum(node => node.Topics.SubscriptionCount));
     }
 
     [Fact]
@@ -131,9 +131,9 @@ public class TopicClientTests
         var client = await StartAsync(cluster);
         var heard = new ConcurrentQueue<string>();
         await SubscribeAsync(client, "t", heard);
-        Assert.Equal(1, cluster.Nodes.Sum(node => node.Topics.Subscriptions));
+        Assert.Equal(1, cluster.Nodes.Sum(node => node.Topics.SubscriptionCount));
         await client.StopAsync(new CancellationToken(canceled: true)); // without time to withdraw them
-        await Awaiting.UntilAsync(() => cluster.Nodes.All(node => node.Topics.Subscriptions == 0));
+        await Awaiting.UntilAsync(() => cluster.Nodes.All(node => node.Topics.SubscriptionCount == 0));
         await Awaiting.UntilAsync(async () => (await PublishAsync(cluster.Nodes.First(), "t", "x")).IsEmpty && (await PublishAsync(cluster.Nodes.Last(), "t", "x")).IsEmpty);
     }
 

@@ -145,7 +145,7 @@ public class TopicSpreadTests
 
         a.State = MemberState.Dead;
         b.See(100, cluster.Nodes);
-        await cluster.RunUntil(() => b.Messages.Topics.KnownMembers == 0);
+        await cluster.RunUntil(() => b.Messages.Topics.KnownMemberCount == 0);
         a.State = MemberState.Alive;
         b.See(101, cluster.Nodes);
         await cluster.Run(a.Messages.Topics.SubscribeAsync("last", (_, _) => default, cancellationToken: Token));

@@ -174,11 +174,11 @@ public sealed partial class DiagnosticsTests
     public void Labels_are_bounded()
     {
         var labels = new LabelSet<int>(static number => $"type {number}");
-        Assert.Equal("type 7", labels.Of(7));
-        var distinct = Enumerable.Range(0, 10 * LabelSet<int>.Max).Select(labels.Of).Distinct().ToArray();
+        Assert.Equal("type 7", labels.GetLabel(7));
+        var distinct = Enumerable.Range(0, 10 * LabelSet<int>.Max).Select(labels.GetLabel).Distinct().ToArray();
         Assert.Equal(LabelSet<int>.Max + 1, distinct.Length);
         Assert.Contains(LabelSet<int>.Other, distinct);
-        Assert.Equal("type 7", labels.Of(7));
+        Assert.Equal("type 7", labels.GetLabel(7));
     }
 
     [Fact]

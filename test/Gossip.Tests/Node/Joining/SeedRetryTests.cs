@@ -40,7 +40,7 @@ public sealed class SeedRetryTests : IAsyncDisposable
         var owner = new ScriptedOwner { Event = item => Settle(joiner!, item) };
         _pump = new Pump(_transport, TestNodes.Options('a'), owner, TimeProvider.System);
         joiner = new Joiner(_pump, new SeedResolver(PairAsync), () => Self, TimeProvider.System);
-        _keeper = new SeedRetry(joiner, _views, new SeedSources([SeedProvider.From(_ => new([.. _provided]))], TimeProvider.System, NullLogger.Instance), _clock, _log, SeedRetry.LastDelay);
+        _keeper = new SeedRetry(joiner, _views, new SeedSources([SeedProvider.From(_ => new([.. _provided]))], TimeProvider.System, NullLogger.Instance), _clock, _log, SeedRetry.MemberMaxDelay);
         _transport.Sent = to => _pump.OnFrameUndeliverable(to, [], new IOException()); // no node is there, so each join ends at once
         _pump.Start();
     }
@@ -172,7 +172,7 @@ public sealed class SeedRetryTests : IAsyncDisposable
             .. Enumerable.Range(0, 1100).Select(i => Failed($"10.0.0.{i}:1", JoinFailure.TimedOut)),
             Failed("10.1.0.1:1", JoinFailure.KeyMismatch), // another reason, which the thousand must not hide
         ];
-        _keeper.Report(results, SeedRetry.FirstDelay);
+        _keeper.LogResults(results, SeedRetry.InitialDelay);
         Assert.Equal((10, 1, 1), (_log.Count(""), _log.Count("1092 more seeds"), _log.Count("10.1.0.1:1")));
     }
 
@@ -181,11 +181,11 @@ public sealed class SeedRetryTests : IAsyncDisposable
     {
         const string Seed = "10.0.0.1:1\r\n";
         JoinResult[] results = [new(Seed, JoinFailure.None, TestNodes.Instance(TestNodes.Name(Other)), null), Failed(Seed, JoinFailure.Unreachable), Failed(Seed, JoinFailure.KeyMismatch)];
-        _keeper.Report(results, SeedRetry.FirstDelay);
+        _keeper.LogResults(results, SeedRetry.InitialDelay);
         Assert.Equal((3, 0), (_log.Count("10.0.0.1:1"), _log.Count("\n")));
 
         var failed = new JoinOutcome(results[1], Other);
-        Assert.DoesNotContain('\n', JoinOutcome.Worst(Seed, [failed, failed]).Result.Error!.Message);
+        Assert.DoesNotContain('\n', JoinOutcome.CombineFailures(Seed, [failed, failed]).Result.Error!.Message);
     }
 
     [Theory]
@@ -194,7 +194,7 @@ public sealed class SeedRetryTests : IAsyncDisposable
     public void Silent_seed_is_logged_as_a_restart_after_the_other_member_left_but_not_after_it_died(MemberState other, int restarts)
     {
         _views.Publish(View(other, Other));
-        _keeper.Report([Failed("10.0.0.1:1", JoinFailure.Unreachable)], SeedRetry.FirstDelay);
+        _keeper.LogResults([Failed("10.0.0.1:1", JoinFailure.Unreachable)], SeedRetry.InitialDelay);
         Assert.Equal((1, restarts), (_log.Count(""), _log.Count("normal while its node restarts")));
     }
 

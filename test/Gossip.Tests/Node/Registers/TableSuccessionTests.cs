@@ -225,9 +225,9 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
     private static async Task<string[]> KeysAsync(GossipNode node) => [.. (await node.Table.ReadAllAsync(Token)).Rows.Select(row => row.Key).Order(StringComparer.Ordinal)];
 
-    private static Task<Lineage> LineageAsync(GossipNode node) => node.Runtime.Table!.Agreement.AskAsync(static (engine, _) => engine.Lineage, Token);
+    private static Task<Lineage> LineageAsync(GossipNode node) => node.Runtime.Table!.Agreement.InvokeAsync(static (engine, _) => engine.Lineage, Token);
 
-    private static Task<string?> SupersessionAsync(GossipNode node) => node.Runtime.Table!.Agreement.AskAsync(static (engine, _) => engine.Supersession(), Token);
+    private static Task<string?> SupersessionAsync(GossipNode node) => node.Runtime.Table!.Agreement.InvokeAsync(static (engine, _) => engine.DescribeSupersedingRegister(), Token);
 
     private static Task UntilAsync(Func<Task<bool>> condition) => Awaiting.UntilAsync(condition);
 }

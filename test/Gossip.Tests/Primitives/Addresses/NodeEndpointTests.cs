@@ -48,9 +48,9 @@ public class NodeEndpointTests
     [InlineData("ws://a/x", "10.0.0.1:1", false)]
     public void Endpoints_with_a_common_socket_or_url_share_a_way(string one, string other, bool shares)
     {
-        Assert.Equal(shares, Endpoint(one).SharesWayWith(Endpoint(other)));
-        Assert.Equal(shares, Endpoint(other).SharesWayWith(Endpoint(one)));
-        Assert.False(NodeEndpoint.Nowhere.SharesWayWith(NodeEndpoint.Nowhere));
+        Assert.Equal(shares, Endpoint(one).SharesAddressWith(Endpoint(other)));
+        Assert.Equal(shares, Endpoint(other).SharesAddressWith(Endpoint(one)));
+        Assert.False(NodeEndpoint.NotListening.SharesAddressWith(NodeEndpoint.NotListening));
     }
 
     private static NodeEndpoint Endpoint(string text)

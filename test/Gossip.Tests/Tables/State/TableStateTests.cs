@@ -23,9 +23,9 @@ public sealed class TableStateTests
 
         Assert.Equal((TableOutcome.Done, new TableVersion(1, 1), 1L), (outcome, table.Version, table.Rows["a"].Stamp));
         Assert.Same(table, table.Apply(new InsertRow(default, "b", default, IsTerminal: false, Floor: 0), out outcome));
-        Assert.Equal(TableOutcome.Lost, outcome);
+        Assert.Equal(TableOutcome.Conflict, outcome);
         Assert.Same(table, Insert(table, "a", "2", out outcome));
-        Assert.Equal(TableOutcome.Lost, outcome);
+        Assert.Equal(TableOutcome.Conflict, outcome);
     }
 
     [Fact]
@@ -36,9 +36,9 @@ public sealed class TableStateTests
         var after = table.Apply(new UpdateRow(table.Version, "a", 1, "2"u8.ToArray(), IsTerminal: false), out var outcome);
         Assert.Equal((TableOutcome.Done, 3, 3L), (outcome, after.Version.Number, after.Rows["a"].Stamp));
         Assert.Same(after, after.Apply(new UpdateRow(after.Version, "a", 1, "3"u8.ToArray(), IsTerminal: false), out outcome));
-        Assert.Equal(TableOutcome.Lost, outcome);
+        Assert.Equal(TableOutcome.Conflict, outcome);
         Assert.Same(after, after.Apply(new UpdateRow(after.Version, "c", 1, "3"u8.ToArray(), IsTerminal: false), out outcome));
-        Assert.Equal(TableOutcome.Lost, outcome);
+        Assert.Equal(TableOutcome.Conflict, outcome);
     }
 
     [Fact]
@@ -61,11 +61,11 @@ public sealed class TableStateTests
         Assert.Equal((TableOutcome.Done, 3), (outcome, after.Version.Number));
         Assert.Equal("b", Assert.Single(after.Rows).Key);
         Assert.Same(after, after.Apply(new RemoveRows([("b", 1)]), out outcome));
-        Assert.Equal(TableOutcome.Nothing, outcome);
+        Assert.Equal(TableOutcome.NoChange, outcome);
         after = after.Apply(new ClearTable(), out outcome);
-        Assert.Equal((TableOutcome.Done, 4, 0, 0), (outcome, after.Version.Number, after.Rows.Count, after.Bytes));
+        Assert.Equal((TableOutcome.Done, 4, 0, 0), (outcome, after.Version.Number, after.Rows.Count, after.SizeInBytes));
         after.Apply(new ClearTable(), out outcome);
-        Assert.Equal(TableOutcome.Nothing, outcome);
+        Assert.Equal(TableOutcome.NoChange, outcome);
     }
 
     [Theory]
@@ -77,7 +77,7 @@ public sealed class TableStateTests
         var later = LaterVersion.Extend(lost.Save().Span, path);
         Assert.True(TableFormat.Instance.TryRead(later, out var read));
 
-        var successor = TableState.Empty.Apply(((TableState)read).Succeed(above: 0).Span, out _);
+        var successor = TableState.Empty.Apply(((TableState)read).CreateSuccessorChange(above: 0).Span, out _);
 
         Assert.NotEqual(0, LaterVersion.Count(later, path));
         Assert.Equal(LaterVersion.Count(later, path), LaterVersion.Count(successor.Save().Span, path));
@@ -111,14 +111,14 @@ public sealed class TableStateTests
         }
 
         Assert.Equal((TableOutcome.Full, count), (outcome, table.Rows.Count));
-        Assert.InRange(table.Bytes, TableLimits.MaxBytes - TableLimits.MaxRowBytes, TableLimits.MaxBytes);
+        Assert.InRange(table.SizeInBytes, TableLimits.MaxBytes - TableLimits.MaxRowBytes, TableLimits.MaxBytes);
         Assert.True(TableFormat.Instance.TryRead(table.Save().Span, out var read));
-        Assert.Equal(table.Bytes, ((TableState)read).Bytes);
-        Assert.True(TableFormat.TryReadChange(table.Succeed(above: 0).Span, out var restore));
+        Assert.Equal(table.SizeInBytes, ((TableState)read).SizeInBytes);
+        Assert.True(TableFormat.TryReadChange(table.CreateSuccessorChange(above: 0).Span, out var restore));
         Assert.Equal(table.Rows, TableState.Empty.Apply(restore, out _).Rows); // whatever a table holds, its successor does
         var last = TableState.Empty.Apply(new InsertRow(default, "a", default, IsTerminal: false, Floor: int.MaxValue), out _);
         Assert.Same(last, Insert(last, "b", "1", out outcome));
-        Assert.Equal(TableOutcome.Exhausted, outcome);
+        Assert.Equal(TableOutcome.VersionExhausted, outcome);
     }
 
     [Fact]
@@ -136,16 +136,16 @@ public sealed class TableStateTests
     public void Successor_gets_the_rows_once_and_starts_at_a_higher_version()
     {
         var lost = Insert(Insert(TableState.Empty, "a", "1", out _), "b", "1", out _);
-        Assert.True(TableFormat.TryReadChange(lost.Succeed(above: 7).Span, out var change));
+        Assert.True(TableFormat.TryReadChange(lost.CreateSuccessorChange(above: 7).Span, out var change));
 
         var successor = TableState.Empty.Apply(change, out var outcome);
 
         Assert.Equal((TableOutcome.Done, new TableVersion(7 + TableState.SuccessorJump, 7 + TableState.SuccessorJump)), (outcome, successor.Version));
         Assert.Equal(lost.Rows, successor.Rows);
-        Assert.Equal(lost.Bytes, successor.Bytes);
+        Assert.Equal(lost.SizeInBytes, successor.SizeInBytes);
         Assert.Same(lost, lost.Apply(change, out outcome));
-        Assert.Equal(TableOutcome.Lost, outcome);
-        Assert.True(TableFormat.TryReadChange(lost.Succeed(int.MaxValue).Span, out change));
+        Assert.Equal(TableOutcome.Conflict, outcome);
+        Assert.True(TableFormat.TryReadChange(lost.CreateSuccessorChange(int.MaxValue).Span, out change));
         Assert.Equal(int.MaxValue, TableState.Empty.Apply(change, out _).Version.Number);
     }
 }

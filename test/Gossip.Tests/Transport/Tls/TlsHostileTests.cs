@@ -66,8 +66,8 @@ public sealed class TlsHostileTests
         using var stranger = await node.ConnectStrangerAsync();
         await stranger.SendAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray(), Cancel);
         var answer = new byte[16];
-        Assert.Equal(TlsRecord.Refusal.Length, await stranger.ReceiveAsync(answer, Cancel));
-        Assert.Equal(TlsRecord.Refusal.ToArray(), answer[..TlsRecord.Refusal.Length]);
+        Assert.Equal(TlsRecord.UnexpectedMessageAlert.Length, await stranger.ReceiveAsync(answer, Cancel));
+        Assert.Equal(TlsRecord.UnexpectedMessageAlert.ToArray(), answer[..TlsRecord.UnexpectedMessageAlert.Length]);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class TlsHostileTests
     private static LoopbackNode Start(Func<TransportOptions, TransportOptions>? change = null) => LoopbackNode.Start(options =>
     {
         var links = new TlsLinks(TestAuthority.Common.Options(), NullLogger.Instance) { Self = NodeId.Parse("000102030405060708090a0b0c0d0e0f") };
-        options = options with { Dialer = links.Dial, CreateAccepted = links.Accept };
+        options = options with { Dialer = links.Dial, AcceptedLinkFactory = links.Accept };
         return change?.Invoke(options) ?? options;
     });
 

@@ -3,23 +3,23 @@ namespace Gossip.Engine;
 /// <summary>A token bucket that limits how many bytes per second a node sends in answer to broadcast repair messages. The bucket starts full.</summary>
 internal sealed class AnswerBudget(int burst, int bytesPerSecond)
 {
-    private double _left = burst;
-    private long _since = long.MinValue;
+    private double _tokens = burst;
+    private long _lastRefill = long.MinValue;
 
     public bool TryTake(int bytes, long now)
     {
-        if (_since != long.MinValue)
+        if (_lastRefill != long.MinValue)
         {
-            _left = Math.Min(burst, _left + ((double)(now - _since) / TimeSpan.TicksPerSecond * bytesPerSecond));
+            _tokens = Math.Min(burst, _tokens + ((double)(now - _lastRefill) / TimeSpan.TicksPerSecond * bytesPerSecond));
         }
 
-        _since = now;
-        if (bytes > _left)
+        _lastRefill = now;
+        if (bytes > _tokens)
         {
             return false;
         }
 
-        _left -= bytes;
+        _tokens -= bytes;
         return true;
     }
 }

@@ -16,17 +16,17 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     public const int BodyField = 2;
 
     /// <summary>The bytes reserved for the age, field keys and lengths around a broadcast in an answer.</summary>
-    private const int Framing = 32;
+    private const int FramingOverhead = 32;
 
     private readonly AnswerBudget _budget = new(BroadcastLimits.AnswerBurst, BroadcastLimits.AnswerBytesPerSecond);
     private int _bytes;
     private int _datagrams;
 
     /// <summary>Gets the size in bytes of the largest encoded broadcast that a datagram can carry as an answer.</summary>
-    public static int MaxInDatagram(EngineOptions options) => options.MaxDatagramSize - PacketHeader.Size - Framing;
+    public static int MaxInDatagram(EngineOptions options) => options.MaxDatagramSize - PacketHeader.Size - FramingOverhead;
 
     /// <summary>Charges an answer to the rate limit. Returns false if the answer would exceed it.</summary>
-    public bool TryAfford(int bytes) => _budget.TryTake(bytes, context.Now.Ticks);
+    public bool TryConsumeBudget(int bytes) => _budget.TryTake(bytes, context.Now.Ticks);
 
     public void OnWant(ReadOnlySpan<byte> body, in PacketSource source, Member sender)
     {
@@ -41,9 +41,9 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
                 continue;
             }
 
-            for (var i = 0; i < range.Width; i++)
+            for (var i = 0; i < range.BitCount; i++)
             {
-                if (BroadcastRange.Has(range.Held, i) && origin.Find(range.First + (ulong)i) is { } kept && !TryAnswer(ref writer, kept, source, sender))
+                if (BroadcastRange.IsSet(range.Held, i) && origin.Find(range.First + (ulong)i) is { } kept && !TryAnswer(ref writer, kept, source, sender))
                 {
                     Flush(ref writer, source, sender);
                     return;
@@ -58,7 +58,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     private bool TryAnswer(ref WireWriter writer, KeptBroadcast kept, in PacketSource source, Member sender)
     {
         var size = kept.Body.Length;
-        if ((_bytes > 0 && _bytes + size > BroadcastLimits.MaxAnswerBytes) || !TryAfford(size))
+        if ((_bytes > 0 && _bytes + size > BroadcastLimits.MaxAnswerBytes) || !TryConsumeBudget(size))
         {
             return false;
         }
@@ -67,7 +67,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         if (size > MaxInDatagram(context.Options))
         {
             Flush(ref writer, source, sender);
-            SendAlone(kept, source, sender);
+            SendInOwnFrame(kept, source, sender);
             context.Options.BroadcastCounters.CountServed();
             writer = Begin(source.IsStream);
             return true;
@@ -103,9 +103,9 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         }
     }
 
-    private void SendAlone(KeptBroadcast kept, in PacketSource source, Member sender)
+    private void SendInOwnFrame(KeptBroadcast kept, in PacketSource source, Member sender)
     {
-        var writer = context.Packets.BeginFrame(PacketHeader.Size + Framing + kept.Body.Length);
+        var writer = context.Packets.BeginFrame(PacketHeader.Size + FramingOverhead + kept.Body.Length);
         Write(ref writer, kept);
         if (source.IsStream)
         {
@@ -113,21 +113,21 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         }
         else
         {
-            context.Packets.Stream(ref writer, sender);
+            context.Packets.SendFrame(ref writer, sender);
         }
     }
 
     private void Write(ref WireWriter writer, KeptBroadcast kept)
     {
         // Compute the length up front. Filling it in afterwards would mean shifting a large body to make room for the length prefix.
-        Span<byte> age = stackalloc byte[Framing];
-        var start = new WireWriter(age);
-        start.Number(AgeField, (ulong)Math.Max(0, (context.Now.Ticks - kept.SentAt) / TimeSpan.TicksPerMillisecond));
-        start.Key(BodyField, WireType.Bytes);
-        start.Varint((ulong)kept.Body.Length);
+        Span<byte> prefixBuffer = stackalloc byte[FramingOverhead];
+        var prefix = new WireWriter(prefixBuffer);
+        prefix.Number(AgeField, (ulong)Math.Max(0, (context.Now.Ticks - kept.SentAt) / TimeSpan.TicksPerMillisecond));
+        prefix.Key(BodyField, WireType.Bytes);
+        prefix.Varint((ulong)kept.Body.Length);
         writer.Key((int)MessageKind.BroadcastCopy, WireType.Bytes);
-        writer.Varint((ulong)(start.Position + kept.Body.Length));
-        writer.Raw(start.Written);
+        writer.Varint((ulong)(prefix.Position + kept.Body.Length));
+        writer.Raw(prefix.Written);
         writer.Raw(kept.Body);
     }
 }

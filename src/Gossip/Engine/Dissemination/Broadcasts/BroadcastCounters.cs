@@ -31,7 +31,7 @@ internal sealed class BroadcastCounters
     /// <summary>The number of broadcasts that this node sent to other members on request.</summary>
     public long Served => Volatile.Read(ref _served);
 
-    public void Hold(int count, long bytes)
+    public void SetKept(int count, long bytes)
     {
         Volatile.Write(ref _kept, count);
         Volatile.Write(ref _keptBytes, bytes);

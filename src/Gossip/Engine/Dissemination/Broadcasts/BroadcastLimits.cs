@@ -51,21 +51,21 @@ internal static class BroadcastLimits
     /// A node's own broadcasts that are still spreading may fill at most 1 / <c>OwnShareDivisor</c> of the window. Otherwise they could evict each other
     /// before all members have received them.
     /// </summary>
-    public const int OwnShare = 2;
+    public const int OwnShareDivisor = 2;
 
     /// <summary>The maximum number of missing broadcasts that a node tracks. Further ones are ignored until a member announces them again.</summary>
     public const int MaxWanted = 4096;
 
     /// <summary>The maximum number of small broadcasts with an outstanding request. About this many fit in a node's handler queue.</summary>
-    public const int MaxSmallAsked = 512;
+    public const int MaxSmallInFlight = 512;
 
     /// <summary>The maximum number of large broadcasts with an outstanding request. A large broadcast needs a frame, and can be up to 4 MiB.</summary>
-    public const int MaxLargeAsked = 4;
+    public const int MaxLargeInFlight = 4;
 
     /// <summary>
     /// The maximum number of broadcasts that one datagram requests. Larger requests use a connection, which is better suited to many answers.
     /// </summary>
-    public const int MaxAskedByDatagram = 16;
+    public const int MaxRequestedPerDatagram = 16;
 
     /// <summary>The maximum number of datagrams sent in answer to one request.</summary>
     public const int MaxAnswerDatagrams = 16;
@@ -78,7 +78,7 @@ internal static class BroadcastLimits
     /// <summary>
     /// The number of unanswered requests after which a node stops asking for a broadcast. It starts again if a member announces the broadcast later.
     /// </summary>
-    public const int MaxAsks = 6;
+    public const int MaxAttempts = 6;
 
     /// <summary>The maximum rate at which a node sends answers, in bytes per second (about 0.5 Gbit/s), no matter how many requests arrive.</summary>
     public const int AnswerBytesPerSecond = 64 * 1024 * 1024;

@@ -36,14 +36,14 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
     /// <summary>The number of kept broadcasts.</summary>
     public int Count { get; private set; }
 
-    /// <summary>This origin's index in <see cref="BroadcastWindow.Holding"/>, or -1 if it has no kept broadcasts.</summary>
-    public int Place { get; set; } = -1;
+    /// <summary>This origin's index in <see cref="BroadcastWindow.ActiveOrigins"/>, or -1 if it has no kept broadcasts.</summary>
+    public int ActiveIndex { get; set; } = -1;
 
     /// <summary>
     /// The result of the last comparison with a received digest that listed this origin. <c>Number</c> identifies the digest. <c>Lacks</c> is true if the
     /// digest's sender lacks a broadcast that this node keeps.
     /// </summary>
-    public (long Number, bool Lacks) Compared { get; set; }
+    public (long Number, bool Lacks) LastComparison { get; set; }
 
     public KeptBroadcast? Find(ulong sequence) =>
         Count > 0 && _kept[sequence % Size] is { } kept && kept.Sequence == sequence ? kept : null;
@@ -54,7 +54,7 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
     /// <summary>
     /// Advances the highest sequence number to <paramref name="sequence"/>. Adds the kept broadcasts that are then too old to <paramref name="outdated"/>.
     /// </summary>
-    public void MakeRoom(ulong sequence, List<KeptBroadcast> outdated)
+    public void AdvanceTo(ulong sequence, List<KeptBroadcast> outdated)
     {
         if (sequence <= _highest)
         {
@@ -105,14 +105,14 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
     }
 
     /// <summary>Whether this node keeps a broadcast that <paramref name="theirs"/> does not contain.</summary>
-    public bool IsMoreThan(in BroadcastRange theirs)
+    public bool HasAnyNotIn(in BroadcastRange theirs)
     {
-        var left = Count;
-        for (var sequence = _first; left > 0; sequence++)
+        var remaining = Count;
+        for (var sequence = _first; remaining > 0; sequence++)
         {
             if (Find(sequence) is not null)
             {
-                left--;
+                remaining--;
                 if (!theirs.Contains(sequence))
                 {
                     return true;
@@ -128,13 +128,13 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
     {
         held.Clear();
         large.Clear();
-        var left = Count;
+        var remaining = Count;
         var bit = 0;
-        for (; left > 0; bit++)
+        for (; remaining > 0; bit++)
         {
             if (Find(_first + (ulong)bit) is { } kept)
             {
-                left--;
+                remaining--;
                 BroadcastRange.Set(held, bit);
                 if (kept.IsLarge)
                 {

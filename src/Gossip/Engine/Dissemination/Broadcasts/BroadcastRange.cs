@@ -29,17 +29,17 @@ internal ref struct BroadcastRange
     public ReadOnlySpan<byte> Large;
 
     /// <summary>The number of bits in <see cref="Held"/>.</summary>
-    public readonly int Width => Held.Length * BitsPerByte;
+    public readonly int BitCount => Held.Length * BitsPerByte;
 
     /// <summary>Gets the number of bytes needed to hold <paramref name="bits"/> bits.</summary>
     public static int SizeOf(int bits) => (bits + BitsPerByte - 1) / BitsPerByte;
 
-    public static bool Has(ReadOnlySpan<byte> bitmap, int bit) =>
+    public static bool IsSet(ReadOnlySpan<byte> bitmap, int bit) =>
         bit / BitsPerByte < bitmap.Length && (bitmap[bit / BitsPerByte] & (1 << (bit % BitsPerByte))) != 0;
 
     public static void Set(Span<byte> bitmap, int bit) => bitmap[bit / BitsPerByte] |= (byte)(1 << (bit % BitsPerByte));
 
-    public readonly bool Contains(ulong sequence) => sequence >= First && sequence - First < (ulong)Width && Has(Held, (int)(sequence - First));
+    public readonly bool Contains(ulong sequence) => sequence >= First && sequence - First < (ulong)BitCount && IsSet(Held, (int)(sequence - First));
 
     public static void Write(ref WireWriter writer, int field, scoped BroadcastRange range)
     {
@@ -96,6 +96,6 @@ internal ref struct BroadcastRange
             && range.First != 0
             && range.Held.Length is > 0 and <= MaxBitmap
             && range.Large.Length <= range.Held.Length
-            && range.First <= ulong.MaxValue - (ulong)range.Width;
+            && range.First <= ulong.MaxValue - (ulong)range.BitCount;
     }
 }

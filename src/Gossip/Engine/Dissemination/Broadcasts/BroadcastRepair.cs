@@ -17,7 +17,7 @@ internal sealed class BroadcastRepair
     private const int AsksField = 2;
 
     /// <summary>The bytes reserved at the end of a digest, for the flag that asks for an answer and for a multi-byte length prefix.</summary>
-    private const int DigestEnd = 4;
+    private const int DigestTrailerSize = 4;
 
     /// <summary>
     /// The number of rounds in which a node that has just joined sends digests even if it keeps no broadcasts. One digest is not enough, because the node
@@ -32,12 +32,12 @@ internal sealed class BroadcastRepair
     private readonly BroadcastAnswers _answers;
     private readonly BroadcastRequests _requests;
     private readonly Func<Member, bool> _isPeer = member => member.Slot != MemberTable.LocalSlot;
-    private long _comparison; // counts the received digests, and so identifies the latest one
+    private long _digestNumber; // counts the received digests, and so identifies the latest one
     private long _interval;
     private long _nextRound = long.MaxValue;
     private int _newcomerRounds;
-    private int _firstReceiver;
-    private bool _neighbourAfter;
+    private int _firstOriginIndex;
+    private bool _useSuccessor;
     private bool _stopped;
 
     public BroadcastRepair(EngineContext context, BroadcastWindow window, BroadcastTiming timing)
@@ -52,37 +52,37 @@ internal sealed class BroadcastRepair
     public long NextDeadline => Math.Min(_nextRound, _wanted.NextDeadline);
 
     /// <summary>The number of broadcasts that this node knows it lacks.</summary>
-    public int Wanted => _wanted.Count;
+    public int WantedCount => _wanted.Count;
 
-    private bool IsOn => _window.IsOn && !_stopped && !_context.Options.IsClient;
+    private bool IsEnabled => _window.IsEnabled && !_stopped && !_context.Options.IsClient;
 
     /// <summary>
     /// Brings the next round of digests forward. Call it when a node may lack a broadcast: after a new broadcast, a join, or the return of a dead member.
     /// </summary>
     public void ScheduleRound()
     {
-        if (IsOn)
+        if (IsEnabled)
         {
             _interval = _timing.ShortestInterval.Ticks;
-            _nextRound = Math.Min(_nextRound, _context.Now.Ticks + Spread(_interval));
+            _nextRound = Math.Min(_nextRound, _context.Now.Ticks + WithJitter(_interval));
         }
     }
 
     /// <summary>Asks the host (the node that accepted this node's join) which broadcasts it keeps.</summary>
     public void OnJoined(in NodeEndpoint host)
     {
-        if (IsOn)
+        if (IsEnabled)
         {
             _newcomerRounds = NewcomerRounds;
             ScheduleRound();
             var writer = _context.Packets.BeginFrame();
-            WriteDigest(ref writer, asks: true, comparison: 0);
-            _context.Packets.Stream(ref writer, host);
+            WriteDigest(ref writer, wantsAnswer: true, digestNumber: 0);
+            _context.Packets.SendFrame(ref writer, host);
         }
     }
 
     /// <summary>Handles a connection that could not be opened, broke or was closed.</summary>
-    public void OnLost(in NodeEndpoint endpoint) => _wanted.OnLost(endpoint, _context.Now.Ticks);
+    public void OnConnectionLost(in NodeEndpoint endpoint) => _wanted.OnConnectionLost(endpoint, _context.Now.Ticks);
 
     /// <summary>Handles the arrival of a broadcast. Returns its entry in the list of missing broadcasts, or null if it was not listed.</summary>
     public WantedBroadcast? OnArrived(NodeInstance origin, ulong sequence) => _wanted.Remove(origin, sequence, _context.Now.Ticks);
@@ -99,7 +99,7 @@ internal sealed class BroadcastRepair
         var now = _context.Now.Ticks;
         if (now >= _wanted.NextDeadline)
         {
-            _requests.Ask();
+            _requests.SendDueRequests();
         }
 
         if (now >= _nextRound)
@@ -114,34 +114,34 @@ internal sealed class BroadcastRepair
     /// </summary>
     public void OnDigest(ReadOnlySpan<byte> body, in PacketSource source, Member? sender)
     {
-        if (!IsOn || sender is null)
+        if (!IsEnabled || sender is null)
         {
             return;
         }
 
         _window.Expire(_context.Now.Ticks);
-        _comparison++;
-        var asks = false;
+        _digestNumber++;
+        var wantsAnswer = false;
         var reader = new WireReader(body);
         while (reader.Next())
         {
             switch (reader.Field)
             {
                 case AsksField:
-                    reader.Read(ref asks);
+                    reader.Read(ref wantsAnswer);
                     break;
                 case RangeField when reader.Type == WireType.Bytes && BroadcastRange.TryRead(reader.Bytes, out var range):
-                    AddMissing(range, sender, isFresh: false);
+                    AddMissing(range, sender, isOffered: false);
                     if (_window.TryFind(range.Origin, out var origin))
                     {
-                        origin.Compared = (_comparison, origin.IsMoreThan(range));
+                        origin.LastComparison = (_digestNumber, origin.HasAnyNotIn(range));
                     }
 
                     break;
             }
         }
 
-        if (asks && !reader.Malformed && IsAnyMissing())
+        if (wantsAnswer && !reader.Malformed && PeerLacksAny())
         {
             Answer(source, sender);
         }
@@ -150,33 +150,33 @@ internal sealed class BroadcastRepair
     /// <summary>Handles an offer: a rumour that announces a broadcast too large to be a rumour itself.</summary>
     public void OnOffer(ReadOnlySpan<byte> body, Member? sender)
     {
-        if (IsOn && sender is not null && BroadcastRange.TryRead(body, out var range))
+        if (IsEnabled && sender is not null && BroadcastRange.TryRead(body, out var range))
         {
-            AddMissing(range, sender, isFresh: true);
+            AddMissing(range, sender, isOffered: true);
         }
     }
 
     public void OnWant(ReadOnlySpan<byte> body, in PacketSource source, Member? sender)
     {
-        if (IsOn && sender is not null)
+        if (IsEnabled && sender is not null)
         {
             _window.Expire(_context.Now.Ticks);
             _answers.OnWant(body, source, sender);
         }
     }
 
-    private void AddMissing(in BroadcastRange range, Member holder, bool isFresh)
+    private void AddMissing(in BroadcastRange range, Member holder, bool isOffered)
     {
         if (!Broadcasts.IsGenerationKnown(_context, range.Origin))
         {
             return; // a later digest lists these broadcasts again, and by then the origin may be known
         }
 
-        for (var i = 0; i < range.Width; i++)
+        for (var i = 0; i < range.BitCount; i++)
         {
-            if (BroadcastRange.Has(range.Held, i) && _window.IsMissing(range.Origin, range.First + (ulong)i))
+            if (BroadcastRange.IsSet(range.Held, i) && _window.IsMissing(range.Origin, range.First + (ulong)i))
             {
-                _wanted.Add(range.Origin, range.First + (ulong)i, holder.Id, BroadcastRange.Has(range.Large, i), isFresh, _context.Now.Ticks);
+                _wanted.Add(range.Origin, range.First + (ulong)i, holder.Id, BroadcastRange.IsSet(range.Large, i), isOffered, _context.Now.Ticks);
             }
         }
     }
@@ -192,11 +192,11 @@ internal sealed class BroadcastRepair
         }
 
         _newcomerRounds = Math.Max(0, _newcomerRounds - 1);
-        _nextRound = now + Spread(_interval);
+        _nextRound = now + WithJitter(_interval);
         _interval = Math.Min(_interval * 2, _timing.LongestInterval.Ticks);
         var (before, after) = Ring.Neighbours(_context.Table);
-        _neighbourAfter = !_neighbourAfter;
-        var neighbour = _neighbourAfter ? after : before;
+        _useSuccessor = !_useSuccessor;
+        var neighbour = _useSuccessor ? after : before;
         SendDigest(neighbour, mayDial: true);
         var other = _context.PickPresent(_isPeer);
         SendDigest(other == neighbour ? null : other, mayDial: false);
@@ -214,22 +214,22 @@ internal sealed class BroadcastRepair
         }
 
         var writer = _context.Packets.BeginDatagram();
-        if (WriteDigest(ref writer, asks: true, comparison: 0) || !mayDial)
+        if (WriteDigest(ref writer, wantsAnswer: true, digestNumber: 0) || !mayDial)
         {
-            _context.Packets.ToMember(ref writer, member);
+            _context.Packets.SendWithRumours(ref writer, member);
             return;
         }
 
         var frame = _context.Packets.BeginFrame();
-        WriteDigest(ref frame, asks: true, comparison: 0);
-        _context.Packets.Stream(ref frame, member);
+        WriteDigest(ref frame, wantsAnswer: true, digestNumber: 0);
+        _context.Packets.SendFrame(ref frame, member);
     }
 
-    private bool IsAnyMissing()
+    private bool PeerLacksAny()
     {
-        foreach (var origin in _window.Holding)
+        foreach (var origin in _window.ActiveOrigins)
         {
-            if (IsMissingAt(origin, _comparison))
+            if (PeerLacksAnyFrom(origin, _digestNumber))
             {
                 return true;
             }
@@ -242,25 +242,25 @@ internal sealed class BroadcastRepair
     /// Whether the sender of a received digest lacks a broadcast from an origin. If the digest omits the origin, its sender has none of that origin's
     /// broadcasts.
     /// </summary>
-    private static bool IsMissingAt(BroadcastOrigin origin, long comparison) => origin.Compared.Number != comparison || origin.Compared.Lacks;
+    private static bool PeerLacksAnyFrom(BroadcastOrigin origin, long digestNumber) => origin.LastComparison.Number != digestNumber || origin.LastComparison.Lacks;
 
     private void Answer(in PacketSource source, Member sender)
     {
-        if (!_answers.TryAfford(_context.Options.MaxDatagramSize))
+        if (!_answers.TryConsumeBudget(_context.Options.MaxDatagramSize))
         {
             return;
         }
 
         var writer = source.IsStream ? _context.Packets.BeginFrame() : _context.Packets.BeginDatagram();
-        if (WriteDigest(ref writer, asks: false, _comparison) || source.IsStream)
+        if (WriteDigest(ref writer, wantsAnswer: false, _digestNumber) || source.IsStream)
         {
             _context.Packets.Reply(ref writer, source, sender);
             return;
         }
 
         var frame = _context.Packets.BeginFrame();
-        WriteDigest(ref frame, asks: false, _comparison);
-        _context.Packets.Stream(ref frame, sender);
+        WriteDigest(ref frame, wantsAnswer: false, _digestNumber);
+        _context.Packets.SendFrame(ref frame, sender);
     }
 
     /// <summary>
@@ -268,38 +268,38 @@ internal sealed class BroadcastRepair
     /// because an incomplete one does not show what this node lacks.
     /// </summary>
     /// <param name="writer">The packet to write to.</param>
-    /// <param name="asks">Whether to ask the receiver to list the broadcasts that this node lacks.</param>
-    /// <param name="comparison">
+    /// <param name="wantsAnswer">Whether to ask the receiver to list the broadcasts that this node lacks.</param>
+    /// <param name="digestNumber">
     /// The number of the received digest that is being answered, or 0 to list all origins. An answer lists only the origins from which the other node lacks
     /// a broadcast.
     /// </param>
     /// <returns>True if the whole digest fits.</returns>
-    private bool WriteDigest(ref WireWriter writer, bool asks, long comparison)
+    private bool WriteDigest(ref WireWriter writer, bool wantsAnswer, long digestNumber)
     {
         Span<byte> held = stackalloc byte[BroadcastRange.MaxBitmap];
         Span<byte> large = stackalloc byte[BroadcastRange.MaxBitmap];
-        var origins = _window.Holding;
+        var origins = _window.ActiveOrigins;
         var mark = writer.Begin((int)MessageKind.BroadcastDigest);
         for (var i = 0; i < origins.Count; i++)
         {
-            var origin = origins[(_firstReceiver + i) % origins.Count];
-            if (comparison != 0 && !IsMissingAt(origin, comparison))
+            var origin = origins[(_firstOriginIndex + i) % origins.Count];
+            if (digestNumber != 0 && !PeerLacksAnyFrom(origin, digestNumber))
             {
                 continue;
             }
 
             var before = writer.Position;
             BroadcastRange.Write(ref writer, RangeField, origin.ToRange(held, large));
-            if (writer.Overflowed || writer.Remaining < DigestEnd)
+            if (writer.Overflowed || writer.Remaining < DigestTrailerSize)
             {
                 writer.Rollback(before);
                 writer.End(mark);
-                _firstReceiver = (_firstReceiver + i) % origins.Count;
+                _firstOriginIndex = (_firstOriginIndex + i) % origins.Count;
                 return false;
             }
         }
 
-        writer.Flag(AsksField, asks);
+        writer.Flag(AsksField, wantsAnswer);
         writer.End(mark);
         return true;
     }
@@ -307,5 +307,5 @@ internal sealed class BroadcastRepair
     /// <summary>
     /// Returns a random time between 0.5 and 1.5 periods, so that nodes that received the same broadcast do not send their digests in lockstep.
     /// </summary>
-    private long Spread(long period) => (period / 2) + _context.Random.NextTicks(period);
+    private long WithJitter(long period) => (period / 2) + _context.Random.NextTicks(period);
 }

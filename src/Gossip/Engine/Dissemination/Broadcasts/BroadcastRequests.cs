@@ -8,40 +8,40 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
     /// <summary>The repeated field of a request that holds a <see cref="BroadcastRange"/>: the wanted broadcasts from one sending node.</summary>
     public const int RangeField = 1;
 
-    private readonly List<(Member Holder, WantedBroadcast Wanted)> _due = [];
-    private readonly List<WantedBroadcast> _taken = [];
+    private readonly List<(Member Holder, WantedBroadcast Wanted)> _assignments = [];
+    private readonly List<WantedBroadcast> _dueBroadcasts = [];
 
-    public void Ask()
+    public void SendDueRequests()
     {
         var now = context.Now.Ticks;
-        wanted.TakeDue(now, _taken);
-        foreach (var one in _taken)
+        wanted.TakeDue(now, _dueBroadcasts);
+        foreach (var broadcast in _dueBroadcasts)
         {
-            if (ChooseHolder(one) is { } holder)
+            if (ChooseHolder(broadcast) is { } holder)
             {
-                _due.Add((holder, one));
+                _assignments.Add((holder, broadcast));
             }
             else
             {
-                wanted.OnAsked(one, default, default, now + timing.AnswerTimeout.Ticks);
+                wanted.OnRequested(broadcast, default, default, now + timing.AnswerTimeout.Ticks);
             }
         }
 
-        _taken.Clear();
-        _due.Sort(static (a, b) => Compare(a, b));
-        for (var i = 0; i < _due.Count;)
+        _dueBroadcasts.Clear();
+        _assignments.Sort(static (a, b) => Compare(a, b));
+        for (var i = 0; i < _assignments.Count;)
         {
             var next = i + 1;
-            while (!_due[i].Wanted.IsLarge && next < _due.Count && _due[next].Holder == _due[i].Holder && !_due[next].Wanted.IsLarge)
+            while (!_assignments[i].Wanted.IsLarge && next < _assignments.Count && _assignments[next].Holder == _assignments[i].Holder && !_assignments[next].Wanted.IsLarge)
             {
                 next++;
             }
 
-            AskFor(i, next);
+            SendRequest(i, next);
             i = next;
         }
 
-        _due.Clear();
+        _assignments.Clear();
     }
 
     private static int Compare(in (Member Holder, WantedBroadcast Wanted) a, in (Member Holder, WantedBroadcast Wanted) b)
@@ -57,17 +57,17 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
     /// Chooses the member to ask: one that announced the broadcast, or else a random member. A random member is worth asking, because most members usually
     /// have the broadcast.
     /// </summary>
-    private Member? ChooseHolder(WantedBroadcast one) =>
-        context.Table.TryFind(one.Holder, out var holder) && holder.IsPresent
+    private Member? ChooseHolder(WantedBroadcast broadcast) =>
+        context.Table.TryFind(broadcast.Holder, out var holder) && holder.IsPresent
             ? holder
-            : context.PickPresent(member => member.Slot != MemberTable.LocalSlot && member.Id != one.Asked)
+            : context.PickPresent(member => member.Slot != MemberTable.LocalSlot && member.Id != broadcast.RequestedFrom)
                 ?? context.PickPresent(member => member.Slot != MemberTable.LocalSlot);
 
     /// <summary>Sends a request to one member. Uses a datagram if the broadcasts are few and small, and a connection otherwise.</summary>
-    private void AskFor(int first, int end)
+    private void SendRequest(int first, int end)
     {
-        var holder = _due[first].Holder;
-        var byStream = holder.StreamOnly || _due[first].Wanted.IsLarge || end - first > BroadcastLimits.MaxAskedByDatagram;
+        var holder = _assignments[first].Holder;
+        var byStream = holder.StreamOnly || _assignments[first].Wanted.IsLarge || end - first > BroadcastLimits.MaxRequestedPerDatagram;
         var writer = byStream ? context.Packets.BeginFrame() : context.Packets.BeginDatagram();
         Write(ref writer, first, end);
         if (writer.Overflowed && !byStream)
@@ -79,17 +79,17 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
 
         if (byStream)
         {
-            context.Packets.Stream(ref writer, holder);
+            context.Packets.SendFrame(ref writer, holder);
         }
         else
         {
-            context.Packets.ToMember(ref writer, holder);
+            context.Packets.SendWithRumours(ref writer, holder);
         }
 
-        var until = context.Now.Ticks + (byStream ? timing.FetchTimeout : timing.AnswerTimeout).Ticks;
+        var deadline = context.Now.Ticks + (byStream ? timing.FetchTimeout : timing.AnswerTimeout).Ticks;
         for (var i = first; i < end; i++)
         {
-            wanted.OnAsked(_due[i].Wanted, holder.Id, holder.Endpoint, until);
+            wanted.OnRequested(_assignments[i].Wanted, holder.Id, holder.Endpoint, deadline);
         }
     }
 
@@ -99,11 +99,11 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         var mark = writer.Begin((int)MessageKind.BroadcastWant);
         while (first < end)
         {
-            var start = _due[first].Wanted;
+            var start = _assignments[first].Wanted;
             bitmap.Clear();
-            for (; first < end && _due[first].Wanted is var one && one.Origin == start.Origin && one.Sequence - start.Sequence < BroadcastLimits.PerOrigin; first++)
+            for (; first < end && _assignments[first].Wanted is var broadcast && broadcast.Origin == start.Origin && broadcast.Sequence - start.Sequence < BroadcastLimits.PerOrigin; first++)
             {
-                BroadcastRange.Set(bitmap, (int)(one.Sequence - start.Sequence));
+                BroadcastRange.Set(bitmap, (int)(broadcast.Sequence - start.Sequence));
             }
 
             BroadcastRange.Write(ref writer, RangeField, new BroadcastRange { Origin = start.Origin, First = start.Sequence, Held = bitmap });

@@ -33,5 +33,5 @@ internal sealed record BroadcastTiming(ProtocolTiming Timing, TimeSpan Window)
     /// <summary>
     /// Gets the time that a broadcast needs to reach all members. During this time, this node sends no broadcast that would evict it from the window.
     /// </summary>
-    public TimeSpan Settling(int members) => Timing.SpreadTime(members);
+    public TimeSpan SpreadTime(int members) => Timing.SpreadTime(members);
 }

@@ -7,23 +7,23 @@ namespace Gossip.Engine;
 /// Their sequence numbers are remembered for much longer, so that no broadcast is delivered twice.
 /// </summary>
 /// <remarks>The kept broadcasts are limited by age, total size and count. When a limit is reached, the oldest ones are evicted.</remarks>
-internal sealed class BroadcastWindow(long length, int maxBytes, BroadcastCounters counters)
+internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, BroadcastCounters counters)
 {
     private readonly Dictionary<NodeInstance, BroadcastOrigin> _origins = [];
     private readonly Queue<BroadcastOrigin> _order = new();
     private readonly PriorityQueue<KeptBroadcast, long> _byAge = new();
     private readonly List<KeptBroadcast> _outdated = [];
-    private readonly List<BroadcastOrigin> _holding = [];
+    private readonly List<BroadcastOrigin> _activeOrigins = [];
 
     /// <summary>Whether this node keeps broadcasts at all.</summary>
-    public bool IsOn => length > 0;
+    public bool IsEnabled => retentionTicks > 0;
 
     public int Count => _byAge.Count;
 
     public int Bytes { get; private set; }
 
     /// <summary>The origins with kept broadcasts. The type is a list, so that enumerating it does not allocate.</summary>
-    public List<BroadcastOrigin> Holding => _holding;
+    public List<BroadcastOrigin> ActiveOrigins => _activeOrigins;
 
     public bool TryFind(NodeInstance instance, [NotNullWhen(true)] out BroadcastOrigin? origin) => _origins.TryGetValue(instance, out origin);
 
@@ -32,79 +32,79 @@ internal sealed class BroadcastWindow(long length, int maxBytes, BroadcastCounte
         !_origins.TryGetValue(instance, out var origin) || (origin.IsRecent(sequence) && !origin.Seen.IsMarked(sequence));
 
     /// <summary>Marks a broadcast as seen. Returns true when it was new.</summary>
-    public bool TryMark(NodeInstance instance, ulong sequence) => OriginOf(instance).Seen.TryMark(sequence);
+    public bool TryMark(NodeInstance instance, ulong sequence) => GetOrAddOrigin(instance).Seen.TryMark(sequence);
 
     /// <summary>Keeps a broadcast for other members. It must already be marked as seen.</summary>
     public void Keep(NodeInstance instance, ulong sequence, byte[] body, long sentAt, bool isLarge, long now)
     {
-        var origin = OriginOf(instance);
-        origin.MakeRoom(sequence, _outdated);
+        var origin = GetOrAddOrigin(instance);
+        origin.AdvanceTo(sequence, _outdated);
         foreach (var outdated in _outdated)
         {
             _byAge.Remove(outdated, out _, out _);
-            Drop(outdated);
+            Evict(outdated);
         }
 
         _outdated.Clear();
-        if (now - sentAt >= length || !origin.IsRecent(sequence) || body.Length > maxBytes || origin.Find(sequence) is not null)
+        if (now - sentAt >= retentionTicks || !origin.IsRecent(sequence) || body.Length > maxBytes || origin.Find(sequence) is not null)
         {
             return;
         }
 
         while (Count >= BroadcastLimits.MaxKept || Bytes + body.Length > maxBytes)
         {
-            Drop(_byAge.Dequeue());
+            Evict(_byAge.Dequeue());
         }
 
         var kept = new KeptBroadcast(origin, sequence, body, sentAt, isLarge);
         _byAge.Enqueue(kept, sentAt);
         if (origin.Count == 0)
         {
-            origin.Place = _holding.Count;
-            _holding.Add(origin);
+            origin.ActiveIndex = _activeOrigins.Count;
+            _activeOrigins.Add(origin);
         }
 
         origin.Add(kept);
         Bytes += body.Length;
-        counters.Hold(Count, Bytes);
+        counters.SetKept(Count, Bytes);
     }
 
     /// <summary>Whether <paramref name="bytes"/> more bytes would evict a broadcast that was sent after <paramref name="sentAfter"/>.</summary>
-    public bool PushesOut(int bytes, long sentAfter) =>
+    public bool WouldEvict(int bytes, long sentAfter) =>
         (Count >= BroadcastLimits.MaxKept || Bytes + bytes > maxBytes) && _byAge.TryPeek(out _, out var sentAt) && sentAt > sentAfter;
 
     /// <summary>Removes the broadcasts that are older than the window.</summary>
     public void Expire(long now)
     {
-        while (_byAge.TryPeek(out _, out var sentAt) && now - sentAt >= length)
+        while (_byAge.TryPeek(out _, out var sentAt) && now - sentAt >= retentionTicks)
         {
-            Forget(_byAge.Dequeue());
+            Remove(_byAge.Dequeue());
         }
 
-        counters.Hold(Count, Bytes);
+        counters.SetKept(Count, Bytes);
     }
 
-    private void Drop(KeptBroadcast kept)
+    private void Evict(KeptBroadcast kept)
     {
         counters.CountDropped();
-        Forget(kept);
+        Remove(kept);
     }
 
-    private void Forget(KeptBroadcast kept)
+    private void Remove(KeptBroadcast kept)
     {
         var origin = kept.Origin;
         origin.Remove(kept);
         Bytes -= kept.Body.Length;
         if (origin.Count == 0)
         {
-            _holding[^1].Place = origin.Place;
-            _holding[origin.Place] = _holding[^1];
-            _holding.RemoveAt(_holding.Count - 1);
-            origin.Place = -1;
+            _activeOrigins[^1].ActiveIndex = origin.ActiveIndex;
+            _activeOrigins[origin.ActiveIndex] = _activeOrigins[^1];
+            _activeOrigins.RemoveAt(_activeOrigins.Count - 1);
+            origin.ActiveIndex = -1;
         }
     }
 
-    private BroadcastOrigin OriginOf(NodeInstance instance)
+    private BroadcastOrigin GetOrAddOrigin(NodeInstance instance)
     {
         if (_origins.TryGetValue(instance, out var origin))
         {

@@ -54,19 +54,19 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     public BroadcastOutcome TrySend(ReadOnlySpan<byte> payload)
     {
         var isLarge = payload.Length > MaxPayload;
-        if (isLarge && (!window.IsOn || payload.Length > BroadcastLimits.MaxBody - Overhead))
+        if (isLarge && (!window.IsEnabled || payload.Length > BroadcastLimits.MaxBody - Overhead))
         {
             return BroadcastOutcome.TooLarge;
         }
 
-        if (!context.Rumours.HasRoomFor(isLarge ? OfferSize : payload.Length + Overhead) || !HasRoomToSpread(payload.Length))
+        if (!context.Rumours.HasRoomFor(isLarge ? OfferSize : payload.Length + Overhead) || !TryReserveWindowSpace(payload.Length))
         {
             return BroadcastOutcome.Busy;
         }
 
         _sequence++;
-        Span<byte> start = stackalloc byte[Overhead];
-        var writer = new WireWriter(start);
+        Span<byte> header = stackalloc byte[Overhead];
+        var writer = new WireWriter(header);
         writer.Id(OriginField, context.Self.Id);
         writer.Number(GenerationField, context.Self.Instance.Generation);
         writer.Number(SequenceField, _sequence);
@@ -100,10 +100,10 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
             }
         }
 
-        if (!reader.Malformed && window.IsOn)
+        if (!reader.Malformed && window.IsEnabled)
         {
-            var longest = (ulong)timing.Window.TotalMilliseconds;
-            Receive(broadcast, (long)Math.Min(age, longest) * TimeSpan.TicksPerMillisecond, isRumour: false);
+            var maxAge = (ulong)timing.Window.TotalMilliseconds;
+            Receive(broadcast, (long)Math.Min(age, maxAge) * TimeSpan.TicksPerMillisecond, isRumour: false);
         }
     }
 
@@ -133,37 +133,37 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         }
 
         var instance = new NodeInstance(origin, generation);
-        if (reader.Malformed || sequence == 0 || body.Length > Largest || !IsGenerationKnown(context, instance) || !window.TryMark(instance, sequence))
+        if (reader.Malformed || sequence == 0 || body.Length > MaxBodySize || !IsGenerationKnown(context, instance) || !window.TryMark(instance, sequence))
         {
             return;
         }
 
         // The window, the rumour and the user's handler all share this one immutable copy.
         var kept = body.ToArray();
-        var asked = repair.OnArrived(instance, sequence);
-        Count(asked, isRumour);
+        var wanted = repair.OnArrived(instance, sequence);
+        CountArrival(wanted, isRumour);
         Store(instance, sequence, kept, age);
-        if (isRumour || asked is { IsFresh: true })
+        if (isRumour || wanted is { IsOffered: true })
         {
             Spread(instance, sequence, kept);
         }
 
-        var handedUp = body.Overlaps(payload, out var offset) ? kept.AsMemory(offset, payload.Length) : default;
-        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.BroadcastReceived) { Subject = instance, Payload = handedUp });
+        var userPayload = body.Overlaps(payload, out var offset) ? kept.AsMemory(offset, payload.Length) : default;
+        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.BroadcastReceived) { Subject = instance, Payload = userPayload });
     }
 
-    private int Largest => window.IsOn ? BroadcastLimits.MaxBody : MaxPayload + Overhead;
+    private int MaxBodySize => window.IsEnabled ? BroadcastLimits.MaxBody : MaxPayload + Overhead;
 
     private bool FitsRumour(int bodyLength) => bodyLength <= MaxPayload + Overhead;
 
-    private void Count(WantedBroadcast? asked, bool isRumour)
+    private void CountArrival(WantedBroadcast? wanted, bool isRumour)
     {
-        if (asked is null || isRumour)
+        if (wanted is null || isRumour)
         {
             return;
         }
 
-        if (asked.IsFresh)
+        if (wanted.IsOffered)
         {
             context.Options.BroadcastCounters.CountFetched();
         }
@@ -175,7 +175,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
 
     private void Store(NodeInstance origin, ulong sequence, byte[] body, long age)
     {
-        if (window.IsOn)
+        if (window.IsEnabled)
         {
             var now = context.Now.Ticks;
             window.Keep(origin, sequence, body, now - age, body.Length > BroadcastAnswers.MaxInDatagram(context.Options), now);
@@ -209,27 +209,27 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     /// Reserves room in the window for a new broadcast from this node. Returns false if it could evict a broadcast that is still spreading. Limits the number
     /// of this node's spreading broadcasts as well as their size, because a window keeps only a limited number per origin.
     /// </summary>
-    private bool HasRoomToSpread(int bytes)
+    private bool TryReserveWindowSpace(int bytes)
     {
-        if (!window.IsOn)
+        if (!window.IsEnabled)
         {
             return true;
         }
 
-        var settled = context.Now.Ticks - timing.Settling(context.Table.PresentCount).Ticks;
-        while (_spreading.TryPeek(out var first) && first.SentAt <= settled)
+        var spreadingSince = context.Now.Ticks - timing.SpreadTime(context.Table.PresentCount).Ticks;
+        while (_spreading.TryPeek(out var first) && first.SentAt <= spreadingSince)
         {
             _spreading.Dequeue();
             _spreadingBytes -= first.Bytes;
         }
 
-        if (window.PushesOut(bytes, settled))
+        if (window.WouldEvict(bytes, spreadingSince))
         {
             return false;
         }
 
         if (_spreading.Count > 0
-            && (_spreading.Count >= BroadcastLimits.PerOrigin || _spreadingBytes + bytes > context.Options.MaxBroadcastBytes / BroadcastLimits.OwnShare))
+            && (_spreading.Count >= BroadcastLimits.PerOrigin || _spreadingBytes + bytes > context.Options.MaxBroadcastBytes / BroadcastLimits.OwnShareDivisor))
         {
             return false;
         }

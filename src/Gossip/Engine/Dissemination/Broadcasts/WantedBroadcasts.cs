@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Engine;
 
 /// <summary>A broadcast that this node lacks and other members have.</summary>
-internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool isLarge, bool isFresh)
+internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool isLarge, bool isOffered)
 {
     public NodeInstance Origin { get; } = origin;
 
@@ -13,24 +13,24 @@ internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool 
     public bool IsLarge { get; } = isLarge;
 
     /// <summary>Whether a rumour offered the broadcast. If so, the broadcast is still spreading, and this node passes it on.</summary>
-    public bool IsFresh { get; } = isFresh;
+    public bool IsOffered { get; } = isOffered;
 
     /// <summary>
-    /// The member to ask next: the one that most recently announced the broadcast. Announcements from <see cref="Asked"/> are ignored. Each request clears the
+    /// The member to ask next: the one that most recently announced the broadcast. Announcements from <see cref="RequestedFrom"/> are ignored. Each request clears the
     /// value.
     /// </summary>
     public NodeId Holder { get; set; }
 
     /// <summary>The member that was asked last.</summary>
-    public NodeId Asked { get; set; }
+    public NodeId RequestedFrom { get; set; }
 
     /// <summary>The endpoint of the member that was asked last.</summary>
-    public NodeEndpoint AskedAt { get; set; }
+    public NodeEndpoint RequestedEndpoint { get; set; }
 
-    public int Asks { get; set; }
+    public int Attempts { get; set; }
 
     /// <summary>Whether a request is outstanding.</summary>
-    public bool IsAsked { get; set; }
+    public bool IsInFlight { get; set; }
 
     /// <summary>The time of the next request, in engine ticks.</summary>
     public long Due { get; set; }
@@ -42,9 +42,9 @@ internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool 
 internal sealed class WantedBroadcasts
 {
     private readonly Dictionary<(NodeInstance Origin, ulong Sequence), WantedBroadcast> _wanted = [];
-    private int _small;
-    private int _large;
-    private bool _someWait;
+    private int _smallInFlight;
+    private int _largeInFlight;
+    private bool _hasDeferredRequests;
 
     /// <summary>The time of the next call to <see cref="TakeDue"/>, in engine ticks.</summary>
     public long NextDeadline { get; private set; } = long.MaxValue;
@@ -54,15 +54,15 @@ internal sealed class WantedBroadcasts
     /// <summary>
     /// Records that a member has a broadcast that this node lacks. If the list is full, the broadcast is ignored until it is announced again.
     /// </summary>
-    public void Add(NodeInstance origin, ulong sequence, NodeId holder, bool isLarge, bool isFresh, long now)
+    public void Add(NodeInstance origin, ulong sequence, NodeId holder, bool isLarge, bool isOffered, long now)
     {
         if (_wanted.TryGetValue((origin, sequence), out var known))
         {
-            known.Holder = known.Asked == holder ? known.Holder : holder;
+            known.Holder = known.RequestedFrom == holder ? known.Holder : holder;
         }
         else if (_wanted.Count < BroadcastLimits.MaxWanted)
         {
-            _wanted.Add((origin, sequence), new WantedBroadcast(origin, sequence, isLarge, isFresh) { Holder = holder, Due = now });
+            _wanted.Add((origin, sequence), new WantedBroadcast(origin, sequence, isLarge, isOffered) { Holder = holder, Due = now });
             NextDeadline = Math.Min(NextDeadline, now);
         }
     }
@@ -75,8 +75,8 @@ internal sealed class WantedBroadcasts
             return null;
         }
 
-        Settle(wanted);
-        if (_someWait)
+        EndRequest(wanted);
+        if (_hasDeferredRequests)
         {
             NextDeadline = Math.Min(NextDeadline, now); // there may be room for another request
         }
@@ -85,11 +85,11 @@ internal sealed class WantedBroadcasts
     }
 
     /// <summary>Handles a lost connection to a member. Broadcasts that were requested from that member are requested from another one.</summary>
-    public void OnLost(in NodeEndpoint endpoint, long now)
+    public void OnConnectionLost(in NodeEndpoint endpoint, long now)
     {
         foreach (var wanted in _wanted.Values)
         {
-            if (wanted.IsAsked && wanted.AskedAt == endpoint)
+            if (wanted.IsInFlight && wanted.RequestedEndpoint == endpoint)
             {
                 wanted.Due = now;
                 NextDeadline = now;
@@ -99,18 +99,18 @@ internal sealed class WantedBroadcasts
 
     /// <summary>
     /// Adds the broadcasts that are due for a request to <paramref name="due"/>, up to the limits on outstanding requests. The caller must pass each of
-    /// them to <see cref="OnAsked"/>.
+    /// them to <see cref="OnRequested"/>.
     /// </summary>
     public void TakeDue(long now, List<WantedBroadcast> due)
     {
         NextDeadline = long.MaxValue;
-        _someWait = false;
+        _hasDeferredRequests = false;
         foreach (var wanted in _wanted.Values)
         {
             if (wanted.Due <= now)
             {
-                Settle(wanted);
-                if (wanted.Asks >= BroadcastLimits.MaxAsks)
+                EndRequest(wanted);
+                if (wanted.Attempts >= BroadcastLimits.MaxAttempts)
                 {
                     _wanted.Remove((wanted.Origin, wanted.Sequence));
                 }
@@ -123,44 +123,44 @@ internal sealed class WantedBroadcasts
             {
                 NextDeadline = Math.Min(NextDeadline, wanted.Due);
             }
-            else if (wanted.IsLarge ? _large < BroadcastLimits.MaxLargeAsked : _small < BroadcastLimits.MaxSmallAsked)
+            else if (wanted.IsLarge ? _largeInFlight < BroadcastLimits.MaxLargeInFlight : _smallInFlight < BroadcastLimits.MaxSmallInFlight)
             {
-                wanted.IsAsked = true;
-                _ = wanted.IsLarge ? _large++ : _small++;
+                wanted.IsInFlight = true;
+                _ = wanted.IsLarge ? _largeInFlight++ : _smallInFlight++;
                 due.Add(wanted);
             }
             else
             {
-                _someWait = true; // this one waits until an outstanding request is answered or times out
+                _hasDeferredRequests = true; // this one waits until an outstanding request is answered or times out
             }
         }
     }
 
     /// <summary>Records which member was asked, and when the request times out.</summary>
-    public void OnAsked(WantedBroadcast wanted, NodeId asked, in NodeEndpoint at, long until)
+    public void OnRequested(WantedBroadcast wanted, NodeId member, in NodeEndpoint endpoint, long deadline)
     {
-        wanted.Asked = asked;
-        wanted.AskedAt = at;
+        wanted.RequestedFrom = member;
+        wanted.RequestedEndpoint = endpoint;
         wanted.Holder = default;
-        wanted.Asks++;
-        wanted.Due = until;
-        NextDeadline = Math.Min(NextDeadline, until);
+        wanted.Attempts++;
+        wanted.Due = deadline;
+        NextDeadline = Math.Min(NextDeadline, deadline);
     }
 
     public void Clear()
     {
         _wanted.Clear();
-        _small = _large = 0;
-        _someWait = false;
+        _smallInFlight = _largeInFlight = 0;
+        _hasDeferredRequests = false;
         NextDeadline = long.MaxValue;
     }
 
-    private void Settle(WantedBroadcast wanted)
+    private void EndRequest(WantedBroadcast wanted)
     {
-        if (wanted.IsAsked)
+        if (wanted.IsInFlight)
         {
-            wanted.IsAsked = false;
-            _ = wanted.IsLarge ? _large-- : _small--;
+            wanted.IsInFlight = false;
+            _ = wanted.IsLarge ? _largeInFlight-- : _smallInFlight--;
         }
     }
 }

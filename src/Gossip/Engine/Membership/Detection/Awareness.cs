@@ -9,7 +9,7 @@ internal sealed class Awareness(int max)
     /// <summary>The current score, from 0 (healthy) to the maximum.</summary>
     public int Score { get; private set; }
 
-    public void Worsen(int by = 1) => Score = Math.Min(Score + by, max);
+    public void Worsen(int amount = 1) => Score = Math.Min(Score + amount, max);
 
     public void Improve() => Score = Math.Max(Score - 1, 0);
 

@@ -22,10 +22,10 @@ internal sealed class FailureDetector
     private readonly MembershipRules _rules;
     private readonly ProbeSchedule _schedule;
     private readonly List<Probe> _probes = [];
-    private readonly Stack<Probe> _spare = []; // a pool of finished probes, so that constant probing does not allocate
+    private readonly Stack<Probe> _pool = []; // a pool of finished probes, so that constant probing does not allocate
     private readonly List<Member> _helpers = [];
     private readonly Func<Member, bool> _isHelper;
-    private Member? _helpTarget;
+    private Member? _indirectTarget;
     private ulong _sequence;
     private long _nextProbe = long.MaxValue;
 
@@ -35,7 +35,7 @@ internal sealed class FailureDetector
         _rules = rules;
         _schedule = schedule;
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
-        _isHelper = member => member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _helpTarget && !_helpers.Contains(member);
+        _isHelper = member => member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _indirectTarget && !_helpers.Contains(member);
         Relay = new ProbeRelay(context, NextSequence);
     }
 
@@ -92,12 +92,12 @@ internal sealed class FailureDetector
     /// <summary>Probes a member at once, outside the schedule.</summary>
     public void StartProbe(Member member)
     {
-        if (_probes.Count >= MaxProbes || IsProbed(member))
+        if (_probes.Count >= MaxProbes || IsBeingProbed(member))
         {
             return;
         }
 
-        var probe = _spare.TryPop(out var spare) ? spare : new Probe(member);
+        var probe = _pool.TryPop(out var pooled) ? pooled : new Probe(member);
         probe.Begin(member, NextSequence(), _context.Now.Ticks, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.ProbeTimeout));
         _probes.Add(probe);
         _context.Options.ProbeCounters.OnSent();
@@ -172,7 +172,7 @@ internal sealed class FailureDetector
         return null;
     }
 
-    private bool IsProbed(Member member)
+    private bool IsBeingProbed(Member member)
     {
         foreach (var probe in _probes)
         {
@@ -188,21 +188,21 @@ internal sealed class FailureDetector
     private void End(Probe probe)
     {
         _probes.Remove(probe);
-        _spare.Push(probe);
+        _pool.Push(probe);
     }
 
     private void SendPing(Member member, ulong sequence)
     {
         var writer = _context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = sequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
-        WriteItsState(ref writer, member);
-        _context.Packets.ToMember(ref writer, member);
+        WriteRefutableState(ref writer, member);
+        _context.Packets.SendWithRumours(ref writer, member);
     }
 
     /// <summary>
     /// If a member is suspected, dead or left, adds that state to the ping before any rumours. The member can then refute the state (Lifeguard §IV-C).
     /// </summary>
-    private void WriteItsState(ref WireWriter writer, Member member)
+    private void WriteRefutableState(ref WireWriter writer, Member member)
     {
         if (member.Suspicion is { } suspicion)
         {
@@ -235,7 +235,7 @@ internal sealed class FailureDetector
         AddEvidence(probe, _context.Self.Id, EvidenceKind.DirectProbeTimedOut);
         probe.IsIndirect = true;
         probe.Deadline = _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.IndirectTimeout);
-        _helpTarget = probe.Target;
+        _indirectTarget = probe.Target;
         _helpers.Clear();
         while (_helpers.Count < _context.Timing.IndirectProbes && _context.PickPresent(_isHelper) is { } helper)
         {
@@ -249,13 +249,13 @@ internal sealed class FailureDetector
                 Endpoint = probe.Target.Endpoint,
                 Traits = probe.Target.Traits,
             }.Write(ref writer, MessageKind.PingRequest);
-            _context.Packets.ToMember(ref writer, helper);
+            _context.Packets.SendWithRumours(ref writer, helper);
         }
 
         var stream = _context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = probe.Sequence, Target = probe.Target.Instance }.Write(ref stream, MessageKind.Ping);
-        WriteItsState(ref stream, probe.Target);
-        _context.Packets.Stream(ref stream, probe.Target);
+        WriteRefutableState(ref stream, probe.Target);
+        _context.Packets.SendFrame(ref stream, probe.Target);
     }
 
     private void Fail(Probe probe)

@@ -25,10 +25,10 @@ internal sealed class Probe(Member target)
     /// <summary>The members that were asked to probe the target, and whether each of them reported that the target did not answer (a nack).</summary>
     public List<(NodeId Id, bool Nacked)> Helpers { get; } = [];
 
-    public void Begin(Member next, ulong sequence, long now, long deadline)
+    public void Begin(Member member, ulong sequence, long now, long deadline)
     {
-        Target = next;
-        Instance = next.Instance;
+        Target = member;
+        Instance = member.Instance;
         Sequence = sequence;
         Started = now;
         Deadline = deadline;

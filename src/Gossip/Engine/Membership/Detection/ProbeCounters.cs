@@ -6,7 +6,7 @@ internal sealed class ProbeCounters
     private long _sent;
     private long _failed;
     private long _roundTrip;
-    private Member? _latest;
+    private Member? _lastTarget;
 
     /// <summary>The number of probes that this node started.</summary>
     public long Sent => Volatile.Read(ref _sent);
@@ -15,7 +15,7 @@ internal sealed class ProbeCounters
     public long Failed => Volatile.Read(ref _failed);
 
     /// <summary>The target of the last finished probe, or null if no probe has finished.</summary>
-    public NodeId? Probed => Volatile.Read(ref _latest)?.Id;
+    public NodeId? Probed => Volatile.Read(ref _lastTarget)?.Id;
 
     /// <summary>The round-trip time of the last finished probe, or null if it got no answer.</summary>
     public TimeSpan? RoundTrip => Volatile.Read(ref _roundTrip) is > 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
@@ -27,19 +27,19 @@ internal sealed class ProbeCounters
 
     public void OnAnswered(Member target, TimeSpan roundTrip)
     {
-        Note(target, Math.Max(1, roundTrip.Ticks));
+        RecordLastProbe(target, Math.Max(1, roundTrip.Ticks));
         Answered?.Invoke(roundTrip);
     }
 
     public void OnFailed(Member target)
     {
-        Note(target, 0);
+        RecordLastProbe(target, 0);
         Interlocked.Increment(ref _failed);
     }
 
-    private void Note(Member target, long roundTrip)
+    private void RecordLastProbe(Member target, long roundTrip)
     {
-        Volatile.Write(ref _latest, target);
+        Volatile.Write(ref _lastTarget, target);
         Volatile.Write(ref _roundTrip, roundTrip);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class Suspicion
         _max = max.Ticks;
         _confirmationsNeeded = confirmationsNeeded;
         _accusers = [accuser];
-        Deadline = EndsAt();
+        Deadline = ComputeDeadline();
     }
 
     /// <summary>The accusers, in the order in which their accusations arrived. Accusers beyond the needed confirmations are not kept.</summary>
@@ -34,7 +34,7 @@ internal sealed class Suspicion
     public long Deadline { get; private set; }
 
     /// <summary>Makes the suspicion expire no later than <paramref name="deadline"/>.</summary>
-    public void EndBy(long deadline) => Deadline = Math.Min(Deadline, deadline);
+    public void ShortenTo(long deadline) => Deadline = Math.Min(Deadline, deadline);
 
     /// <summary>
     /// Adds an accuser. Returns false if it was already counted or if no more are needed. In that case, the accusation need not be spread further.
@@ -47,7 +47,7 @@ internal sealed class Suspicion
         }
 
         _accusers.Add(accuser);
-        EndBy(EndsAt());
+        ShortenTo(ComputeDeadline());
         return true;
     }
 
@@ -66,5 +66,5 @@ internal sealed class Suspicion
         return Math.Max(min, max - (long)((max - min) * shrink));
     }
 
-    private long EndsAt() => _started + Length(_min, _max, Confirmations, _confirmationsNeeded);
+    private long ComputeDeadline() => _started + Length(_min, _max, Confirmations, _confirmationsNeeded);
 }

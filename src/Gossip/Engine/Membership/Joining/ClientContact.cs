@@ -27,7 +27,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
 
     private readonly HashSet<NodeId> _tried = [];
     private NodeId _contact;
-    private ulong _asked = FirstSequence;
+    private ulong _lastSequence = FirstSequence;
     private int _unanswered;
     private long _next = long.MaxValue;
 
@@ -45,16 +45,16 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         }
 
         _next = context.Now.Ticks + context.Timing.ProbeInterval.Ticks;
-        if (Contact() is { } contact)
+        if (GetOrChooseContact() is { } contact)
         {
-            Ask(contact);
+            Poll(contact);
         }
     }
 
     /// <summary>Handles an acknowledgement. Returns false if it is not for a ping that this class sent.</summary>
     public bool OnAck(in ProbeMessage ack, NodeId from)
     {
-        if (ack.Sequence <= FirstSequence || ack.Sequence > _asked)
+        if (ack.Sequence <= FirstSequence || ack.Sequence > _lastSequence)
         {
             return false;
         }
@@ -71,7 +71,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     /// <summary>
     /// Handles a connection that could not be opened or that broke. If it was the connection to the contact, switches to another member at once.
     /// </summary>
-    public void OnLost(in NodeEndpoint endpoint)
+    public void OnConnectionLost(in NodeEndpoint endpoint)
     {
         if (_next != long.MaxValue && context.Table.TryFind(_contact, out var contact) && contact.Endpoint == endpoint)
         {
@@ -81,7 +81,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     }
 
     /// <summary>Gets the contact, or chooses another one if it has failed. If all members have failed, forgets them and returns null.</summary>
-    private Member? Contact()
+    private Member? GetOrChooseContact()
     {
         if (_unanswered < MaxUnanswered && context.Table.TryFind(_contact, out var contact) && contact.IsPresent)
         {
@@ -104,13 +104,13 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         return null;
     }
 
-    private void Ask(Member contact)
+    private void Poll(Member contact)
     {
         _unanswered++;
         var writer = context.Packets.BeginFrame();
-        new ProbeMessage { Sequence = ++_asked, Target = contact.Instance }.Write(ref writer, MessageKind.Ping);
+        new ProbeMessage { Sequence = ++_lastSequence, Target = contact.Instance }.Write(ref writer, MessageKind.Ping);
         antiEntropy.WriteDigest(ref writer);
-        context.Packets.Stream(ref writer, contact);
+        context.Packets.SendFrame(ref writer, contact);
     }
 
     private void ForgetAll()

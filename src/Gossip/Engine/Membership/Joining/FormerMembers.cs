@@ -66,7 +66,7 @@ internal sealed class FormerMembers(EngineContext context, JoinProtocol join)
 
     private long NextAttempt(long diedAt)
     {
-        var interval = Reconnector.Decay(context.Now.Ticks - diedAt);
+        var interval = Reconnector.UnclampedInterval(context.Now.Ticks - diedAt);
         return context.Now.Ticks + interval + context.Random.NextTicks(interval);
     }
 

@@ -30,7 +30,7 @@ internal sealed class Introduction(EngineContext context)
     /// </summary>
     private const ulong FirstSequence = 1UL << 34;
 
-    private readonly List<Request> _open = [];
+    private readonly List<Request> _pending = [];
     private readonly HashSet<NodeInstance> _greeted = [];
     private ulong _sequence = FirstSequence;
 
@@ -40,7 +40,7 @@ internal sealed class Introduction(EngineContext context)
         Compared,
 
         /// <summary>The host has sent the requested entries.</summary>
-        Informed,
+        Fetched,
 
         /// <summary>A member has acknowledged a greeting.</summary>
         Greeted,
@@ -51,9 +51,9 @@ internal sealed class Introduction(EngineContext context)
         get
         {
             var next = long.MaxValue;
-            foreach (var question in _open)
+            foreach (var request in _pending)
             {
-                next = Math.Min(next, question.Deadline);
+                next = Math.Min(next, request.Deadline);
             }
 
             return next;
@@ -64,7 +64,7 @@ internal sealed class Introduction(EngineContext context)
     public void Begin(NodeInstance host, in NodeEndpoint endpoint)
     {
         _greeted.Add(host); // JoinProtocol has already sent this node's state to the host
-        AskHost(Step.Compared, host, endpoint);
+        PingHost(Step.Compared, host, endpoint);
     }
 
     /// <summary>Handles an acknowledgement. Returns false if it is not for a ping that this class sent.</summary>
@@ -75,12 +75,12 @@ internal sealed class Introduction(EngineContext context)
             return false;
         }
 
-        for (var i = 0; i < _open.Count; i++)
+        for (var i = 0; i < _pending.Count; i++)
         {
-            if (_open[i].Sequence == ack.Sequence)
+            if (_pending[i].Sequence == ack.Sequence)
             {
-                var answered = _open[i];
-                _open.RemoveAt(i);
+                var answered = _pending[i];
+                _pending.RemoveAt(i);
                 Continue(answered);
                 break;
             }
@@ -90,11 +90,11 @@ internal sealed class Introduction(EngineContext context)
     }
 
     /// <summary>Handles a connection that could not be opened or that broke.</summary>
-    public void OnLost(NodeEndpoint endpoint)
+    public void OnConnectionLost(NodeEndpoint endpoint)
     {
-        if (_open.RemoveAll(question => question.Endpoint == endpoint) > 0)
+        if (_pending.RemoveAll(request => request.Endpoint == endpoint) > 0)
         {
-            SettleWhenDone();
+            CompleteIfDone();
         }
     }
 
@@ -106,37 +106,37 @@ internal sealed class Introduction(EngineContext context)
         }
     }
 
-    public void Stop() => _open.Clear();
+    public void Stop() => _pending.Clear();
 
     private void Retry(long now)
     {
-        var late = _open.FindAll(question => question.Deadline <= now);
-        _open.RemoveAll(question => question.Deadline <= now);
-        foreach (var question in late)
+        var expired = _pending.FindAll(request => request.Deadline <= now);
+        _pending.RemoveAll(request => request.Deadline <= now);
+        foreach (var request in expired)
         {
-            if (question.Step == Step.Greeted && question.Attempts < MaxAttempts && context.Table.TryFind(question.To.Id, out var member) && member.Instance == question.To)
+            if (request.Step == Step.Greeted && request.Attempts < MaxAttempts && context.Table.TryFind(request.To.Id, out var member) && member.Instance == request.To)
             {
-                Greet(member, question.Attempts + 1);
+                Greet(member, request.Attempts + 1);
             }
         }
 
-        SettleWhenDone();
+        CompleteIfDone();
     }
 
     private void Continue(in Request answered)
     {
         if (answered.Step == Step.Compared)
         {
-            AskHost(Step.Informed, answered.To, answered.Endpoint);
+            PingHost(Step.Fetched, answered.To, answered.Endpoint);
             return;
         }
 
-        if (answered.Step == Step.Informed && !context.Options.IsClient)
+        if (answered.Step == Step.Fetched && !context.Options.IsClient)
         {
             GreetMembers();
         }
 
-        SettleWhenDone();
+        CompleteIfDone();
     }
 
     private void GreetMembers()
@@ -155,12 +155,12 @@ internal sealed class Introduction(EngineContext context)
         }
     }
 
-    private void AskHost(Step step, NodeInstance host, in NodeEndpoint endpoint)
+    private void PingHost(Step step, NodeInstance host, in NodeEndpoint endpoint)
     {
         var writer = context.Packets.BeginFrame();
         new ProbeMessage { Sequence = ++_sequence, Target = host }.Write(ref writer, MessageKind.Ping);
-        context.Packets.Stream(ref writer, endpoint);
-        _open.Add(new Request(_sequence, step, host, endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, 1));
+        context.Packets.SendFrame(ref writer, endpoint);
+        _pending.Add(new Request(_sequence, step, host, endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, 1));
     }
 
     private void Greet(Member member, int attempts)
@@ -168,15 +168,15 @@ internal sealed class Introduction(EngineContext context)
         var writer = context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = ++_sequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
         context.Self.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
-        var nothing = default(FactsPosition);
-        FactsMessage.Write(ref writer, context.Self, ref nothing);
+        var since = default(FactsPosition);
+        FactsMessage.Write(ref writer, context.Self, ref since);
         context.Packets.SendTo(ref writer, member);
-        _open.Add(new Request(_sequence, Step.Greeted, member.Instance, member.Endpoint, context.Now.Ticks + context.Timing.ProbeTimeout.Ticks, attempts));
+        _pending.Add(new Request(_sequence, Step.Greeted, member.Instance, member.Endpoint, context.Now.Ticks + context.Timing.ProbeTimeout.Ticks, attempts));
     }
 
-    private void SettleWhenDone()
+    private void CompleteIfDone()
     {
-        if (_open.Count == 0)
+        if (_pending.Count == 0)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.Introduced) { Subject = context.Self.Instance });
         }

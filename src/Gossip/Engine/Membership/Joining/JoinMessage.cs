@@ -103,6 +103,6 @@ internal ref struct JoinMessage
     }
 
     /// <summary>Reads the sender's statement about its own state. Returns false if the statement is missing, malformed or about another node.</summary>
-    public readonly bool TryReadStatement(NodeInstance speaker, out MemberStatement statement) =>
-        MemberStatement.TryRead(_statement, out statement) && statement.Subject == speaker;
+    public readonly bool TryReadStatement(NodeInstance sender, out MemberStatement statement) =>
+        MemberStatement.TryRead(_statement, out statement) && statement.Subject == sender;
 }

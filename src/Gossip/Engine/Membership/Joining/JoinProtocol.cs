@@ -11,7 +11,7 @@ namespace Gossip.Engine;
 /// No member adds the newcomer to its table until the newcomer presents itself. A node that abandons its join, or floods a host with requests, therefore
 /// leaves nothing behind.
 /// </remarks>
-internal sealed class JoinProtocol(EngineContext context, MembershipRules rules, Action<NodeInstance, NodeEndpoint> letIn)
+internal sealed class JoinProtocol(EngineContext context, MembershipRules rules, Action<NodeInstance, NodeEndpoint> onAdmitted)
 {
     private const int MaxPending = 4096;
 
@@ -21,7 +21,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     /// The accepted newcomers that have not presented themselves yet, each with the expiry time of its reservation in engine ticks. A reservation keeps two
     /// newcomers from both being promised the last free slot in the member table. There are never more reservations than free slots.
     /// </summary>
-    private readonly Dictionary<NodeId, long> _admitted = [];
+    private readonly Dictionary<NodeId, long> _reservations = [];
 
     public long NextDeadline
     {
@@ -48,8 +48,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
 
         _pending[token] = new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks);
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
-        JoinMessage.Write(ref writer, MessageKind.JoinRequest, (ulong)token, default, 0, context.Versions, context.Options.ApplicationVersion, Self());
-        context.Packets.Stream(ref writer, endpoint);
+        JoinMessage.Write(ref writer, MessageKind.JoinRequest, (ulong)token, default, 0, context.Versions, context.Options.ApplicationVersion, CreateOwnStatement());
+        context.Packets.SendFrame(ref writer, endpoint);
     }
 
     public void OnTick()
@@ -97,11 +97,11 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         var status = Decide(request, statement, header, out var knownGeneration, out var reason);
         if (status == JoinStatus.DuplicateId)
         {
-            WarnHolder(statement);
+            ReportIdentityConflict(statement);
         }
         else if (reason is not null)
         {
-            Refused(statement.Subject, statement.Endpoint, reason);
+            ReportRefusal(statement.Subject, statement.Endpoint, reason);
         }
 
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
@@ -113,7 +113,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             knownGeneration,
             context.Versions,
             context.Options.ApplicationVersion,
-            status == JoinStatus.Accepted ? Self() : null);
+            status == JoinStatus.Accepted ? CreateOwnStatement() : null);
         context.Packets.Reply(ref writer, source, null);
     }
 
@@ -127,16 +127,16 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
 
         if (!_pending.TryGetValue(reply.Token, out var pending))
         {
-            OnDeclined(reply, header);
+            OnWithdrawn(reply, header);
             return false;
         }
 
         var status = reply.Status;
-        var reason = status == JoinStatus.VersionMismatch ? WhyRefused(reply) : null;
-        if (status == JoinStatus.Accepted && Mismatch(reply, "the other node") is { } mismatch)
+        var reason = status == JoinStatus.VersionMismatch ? GetRefusalReason(reply) : null;
+        if (status == JoinStatus.Accepted && GetMismatchReason(reply, "the other node") is { } mismatch)
         {
             (status, reason) = (JoinStatus.VersionMismatch, mismatch); // the host accepted this node, but this node refuses the host
-            Decline(reply.Token, pending.Endpoint);
+            Withdraw(reply.Token, pending.Endpoint);
         }
         else if (status == JoinStatus.Accepted)
         {
@@ -145,14 +145,14 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
                 return false;
             }
 
-            context.Agree(reply.Versions);
+            context.NarrowVersions(reply.Versions);
             rules.Apply(statement, header.Sender.Id);
             if (!context.Options.IsClient)
             {
-                Present(pending.Endpoint);
+                SendOwnState(pending.Endpoint);
             }
 
-            letIn(header.Sender, pending.Endpoint);
+            onAdmitted(header.Sender, pending.Endpoint);
         }
 
         _pending.Remove(reply.Token);
@@ -181,7 +181,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return JoinStatus.NotReady;
         }
 
-        if (Mismatch(request, "it") is { } mismatch)
+        if (GetMismatchReason(request, "it") is { } mismatch)
         {
             reason = mismatch;
             return JoinStatus.VersionMismatch;
@@ -194,7 +194,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
 
         if (!context.Table.TryFind(header.Sender.Id, out var known))
         {
-            if (statement.IsOfClient || TryAdmit(header.Sender.Id))
+            if (statement.IsClient || TryReserveSlot(header.Sender.Id))
             {
                 return JoinStatus.Accepted;
             }
@@ -216,94 +216,94 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     }
 
     /// <summary>Reserves a slot in the member table until the newcomer presents itself or the join times out. Returns false if no slot is free.</summary>
-    private bool TryAdmit(NodeId newcomer)
+    private bool TryReserveSlot(NodeId newcomer)
     {
         var now = context.Now.Ticks;
-        foreach (var (id, until) in _admitted)
+        foreach (var (id, until) in _reservations)
         {
             if (until <= now || id == newcomer || context.Table.TryFind(id, out _))
             {
-                _admitted.Remove(id);
+                _reservations.Remove(id);
             }
         }
 
-        return context.Table.Room > _admitted.Count && _admitted.TryAdd(newcomer, now + context.Timing.JoinTimeout.Ticks);
+        return context.Table.FreeSlots > _reservations.Count && _reservations.TryAdd(newcomer, now + context.Timing.JoinTimeout.Ticks);
     }
 
     /// <summary>Sends this node's state, tags and metadata to the host. Only then can other members learn of the node.</summary>
-    private void Present(in NodeEndpoint host)
+    private void SendOwnState(in NodeEndpoint host)
     {
         var writer = context.Packets.BeginFrame();
-        Self().Write(ref writer);
-        var nothing = default(FactsPosition);
-        FactsMessage.Write(ref writer, context.Self, ref nothing);
-        context.Packets.Stream(ref writer, host);
+        CreateOwnStatement().Write(ref writer);
+        var since = default(FactsPosition);
+        FactsMessage.Write(ref writer, context.Self, ref since);
+        context.Packets.SendFrame(ref writer, host);
     }
 
     /// <summary>
     /// Notifies the process that already uses an identity that a second process claims it. Both processes then log the conflict, because an operator may
     /// look in either log.
     /// </summary>
-    private void WarnHolder(in MemberStatement second)
+    private void ReportIdentityConflict(in MemberStatement duplicate)
     {
-        if (second.Subject.Id == context.Self.Id)
+        if (duplicate.Subject.Id == context.Self.Id)
         {
-            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = second.Subject, Endpoint = second.Endpoint });
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = duplicate.Subject, Endpoint = duplicate.Endpoint });
         }
-        else if (context.Table.TryFind(second.Subject.Id, out var holder))
+        else if (context.Table.TryFind(duplicate.Subject.Id, out var holder))
         {
             var writer = context.Packets.BeginDatagram();
-            second.Write(ref writer);
+            duplicate.Write(ref writer);
             context.Packets.SendTo(ref writer, holder);
         }
     }
 
     /// <summary>Gets the reason why this node refuses the other one, or null if the two are compatible.</summary>
-    private string? Mismatch(in JoinMessage other, string who)
+    private string? GetMismatchReason(in JoinMessage other, string otherDescription)
     {
         if (context.Versions.Intersect(other.Versions).IsEmpty)
         {
-            return Ranges(other);
+            return DescribeProtocolMismatch(other);
         }
 
         return context.Options.AcceptsApplicationVersion?.Invoke(other.ApplicationVersion) == false
-            ? $"{who} runs application version '{UntrustedText.Clean(other.ApplicationVersion)}', which this node's AcceptApplicationVersion refuses"
+            ? $"{otherDescription} runs application version '{UntrustedText.Clean(other.ApplicationVersion)}', which this node's AcceptApplicationVersion refuses"
             : null;
     }
 
     /// <summary>Works out why the other node refused this one, from the versions in its reply. The reply itself carries no reason text.</summary>
-    private string WhyRefused(in JoinMessage reply) => context.Versions.Intersect(reply.Versions).IsEmpty
-        ? Ranges(reply)
+    private string GetRefusalReason(in JoinMessage reply) => context.Versions.Intersect(reply.Versions).IsEmpty
+        ? DescribeProtocolMismatch(reply)
         : $"the other node, with application version '{UntrustedText.Clean(reply.ApplicationVersion)}', does not accept '{UntrustedText.Clean(context.Options.ApplicationVersion)}', the version of this node";
 
-    private string Ranges(in JoinMessage other) =>
+    private string DescribeProtocolMismatch(in JoinMessage other) =>
         $"the nodes have no protocol version in common: this node's cluster reads {context.Versions}, but the other cluster reads {other.Versions}";
 
     /// <summary>Notifies the host that this node withdraws its request because of a version mismatch, so that the host frees the reserved slot.</summary>
-    private void Decline(long token, in NodeEndpoint host)
+    private void Withdraw(long token, in NodeEndpoint host)
     {
         var writer = context.Packets.BeginDatagram();
         JoinMessage.Write(
             ref writer, MessageKind.JoinReply, (ulong)token, JoinStatus.VersionMismatch, 0, context.Versions, context.Options.ApplicationVersion, null);
-        context.Packets.Stream(ref writer, host);
+        context.Packets.SendFrame(ref writer, host);
     }
 
     /// <summary>Handles the withdrawal of a newcomer that this node had accepted.</summary>
-    private void OnDeclined(in JoinMessage word, in PacketHeader header)
+    private void OnWithdrawn(in JoinMessage withdrawal, in PacketHeader header)
     {
-        if (word.Status == JoinStatus.VersionMismatch && header.ClusterHash == context.Options.ClusterHash && _admitted.Remove(header.Sender.Id))
+        if (withdrawal.Status == JoinStatus.VersionMismatch && header.ClusterHash == context.Options.ClusterHash && _reservations.Remove(header.Sender.Id))
         {
-            Refused(header.Sender, default, $"it withdrew its request to join: {WhyRefused(word)}");
+            ReportRefusal(header.Sender, default, $"it withdrew its request to join: {GetRefusalReason(withdrawal)}");
         }
     }
 
-    private void Refused(NodeInstance newcomer, in NodeEndpoint endpoint, string reason) =>
+    private void ReportRefusal(NodeInstance newcomer, in NodeEndpoint endpoint, string reason) =>
         context.Outbox.Events.Add(new EngineEvent(EngineEventKind.NewcomerRefused) { Subject = newcomer, Endpoint = endpoint, Reason = reason });
 
-    private MemberStatement Self() => context.Self.ToStatement(context.Now.Ticks, history: false);
+    private MemberStatement CreateOwnStatement() => context.Self.ToStatement(context.Now.Ticks, history: false);
 
-    private void Complete(long token, in NodeEndpoint endpoint, JoinStatus status, NodeInstance by, string? reason = null) =>
-        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Subject = by, Reason = reason });
+    private void Complete(long token, in NodeEndpoint endpoint, JoinStatus status, NodeInstance host, string? reason = null) =>
+        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Subject = host, Reason = reason });
 
     private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline);
 }

@@ -68,7 +68,7 @@ internal sealed class LeaveProtocol
             var writer = _context.Packets.BeginDatagram();
             new ProbeMessage { Sequence = FirstSequence + (ulong)_witnesses[i].Slot, Target = _witnesses[i].Instance }.Write(ref writer, MessageKind.Ping);
             _context.Self.ToStatement(_context.Now.Ticks, history: false).Write(ref writer);
-            _context.Packets.ToMember(ref writer, _witnesses[i]);
+            _context.Packets.SendWithRumours(ref writer, _witnesses[i]);
         }
 
         _attempts++;

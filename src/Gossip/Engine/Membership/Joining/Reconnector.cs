@@ -13,7 +13,7 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
     /// A member that has been dead for a time t is contacted again after t / 32, plus jitter. Attempts are frequent at first, and the interval always stays
     /// small relative to the length of the outage.
     /// </summary>
-    private const int DecayDivisor = 32;
+    private const int BackoffDivisor = 32;
 
     /// <summary>
     /// The maximum number of members contacted in one round. During a partition, half of a large cluster can be dead, and a node must not ping all those
@@ -31,10 +31,10 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
 
     /// <summary>Gets the time in ticks until the next contact with a member that has been dead for <paramref name="age"/> ticks.</summary>
     public static long Interval(ProtocolTiming timing, long age) =>
-        Math.Clamp(Decay(age), timing.ReconnectMin.Ticks, timing.ReconnectMax.Ticks);
+        Math.Clamp(UnclampedInterval(age), timing.ReconnectMin.Ticks, timing.ReconnectMax.Ticks);
 
     /// <summary>Gets the same interval as <see cref="Interval"/>, but without clamping it to the minimum and maximum.</summary>
-    public static long Decay(long age) => age / DecayDivisor;
+    public static long UnclampedInterval(long age) => age / BackoffDivisor;
 
     public void Start() => _next = context.Now.Ticks + context.Timing.ReconnectMin.Ticks;
 

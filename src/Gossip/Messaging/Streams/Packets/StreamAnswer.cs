@@ -40,7 +40,7 @@ internal ref struct StreamAnswer
         var reader = new WireReader(source);
         while (reader.Next())
         {
-            if (answer._address.TryTake(ref reader))
+            if (answer._address.TryReadField(ref reader))
             {
                 continue;
             }

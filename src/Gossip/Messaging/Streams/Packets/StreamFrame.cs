@@ -4,8 +4,8 @@ namespace Gossip.Messaging;
 
 /// <summary>Identifies a stream on its connection. Each side numbers the streams that it opens.</summary>
 /// <param name="Number">The number that the opening side gave the stream; never 0.</param>
-/// <param name="IsOwn">Whether this side opened the stream.</param>
-internal readonly record struct StreamKey(ulong Number, bool IsOwn);
+/// <param name="IsLocallyOpened">Whether this side opened the stream.</param>
+internal readonly record struct StreamKey(ulong Number, bool IsLocallyOpened);
 
 /// <summary>A frame of an open stream. It carries data, grants flow-control credit, ends one direction, or aborts the stream.</summary>
 internal ref struct StreamFrame
@@ -80,12 +80,12 @@ internal ref struct StreamFrame
     public static void Write(ref WireWriter writer, StreamKey key, long offset, in StreamEnd? ending)
     {
         writer.Number(NumberField, key.Number);
-        writer.Flag(OpenerField, key.IsOwn);
+        writer.Flag(OpenerField, key.IsLocallyOpened);
         writer.Number(OffsetField, (ulong)offset);
-        if (ending is { } isDue)
+        if (ending is { } end)
         {
-            writer.Number(ReasonField, (int)isDue.Reason);
-            writer.Text(TextField, isDue.Text);
+            writer.Number(ReasonField, (int)end.Reason);
+            writer.Text(TextField, end.Text);
         }
     }
 

@@ -35,7 +35,7 @@ internal ref struct StreamOpen
         var reader = new WireReader(source);
         while (reader.Next())
         {
-            if (open._address.TryTake(ref reader))
+            if (open._address.TryReadField(ref reader))
             {
                 continue;
             }
@@ -52,7 +52,7 @@ internal ref struct StreamOpen
                     reader.Read(ref open._compression);
                     break;
                 case HeaderField:
-                    open._headers.Take(reader.Bytes);
+                    open._headers.ValidateAndCount(reader.Bytes);
                     break;
                 default:
                     break;
@@ -62,7 +62,7 @@ internal ref struct StreamOpen
         return !reader.Malformed
             && open._address.Sequence != 0
             && open._type <= MessageTypeNumber.Max
-            && open._headers.IsSensible;
+            && open._headers.IsValid;
     }
 
     public readonly IReadOnlyDictionary<string, string> ReadHeaders() => _headers.Read(_source, HeaderField);

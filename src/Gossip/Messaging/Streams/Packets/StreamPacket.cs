@@ -10,18 +10,18 @@ internal static class StreamPacket
     public const int MaxPayload = 16 * 1024;
 
     /// <summary>The largest size of a frame's fields excluding the payload and the error text, in bytes.</summary>
-    private const int MaxFields = 64;
+    private const int MaxFieldsSize = 64;
 
     /// <summary>The size of a buffer that fits any packet of an open stream.</summary>
-    public const int MaxSize = DataPacket.MaxFraming + MaxFields + MaxPayload;
+    public const int MaxSize = DataPacket.MaxFraming + MaxFieldsSize + MaxPayload;
 
-    private const int MaxOpenFields = 64;
+    private const int MaxOpenFieldsSize = 64;
     private const int MaxHeaderFraming = 12;
 
     public static byte[] WriteOpen(
         in PacketHeader header, in DeliveryAddress address, int type, int window, int compression, IReadOnlyDictionary<string, string>? headers)
     {
-        var size = DataPacket.MaxFraming + DeliveryAddress.MaxSize + MaxOpenFields
+        var size = DataPacket.MaxFraming + DeliveryAddress.MaxSize + MaxOpenFieldsSize
             + MessageLimits.HeaderBytes(headers) + ((headers?.Count ?? 0) * MaxHeaderFraming);
         var packet = new byte[size];
         header.Write(packet);
@@ -57,16 +57,16 @@ internal static class StreamPacket
     public static int WriteData(Span<byte> packet, in PacketHeader header, StreamKey key, long offset, in ReadOnlySequence<byte> payload)
     {
         // Compute the length up front, so that the payload does not have to be moved afterwards to make room for the length prefix.
-        Span<byte> prefix = stackalloc byte[MaxFields];
-        var start = new WireWriter(prefix);
-        StreamFrame.Write(ref start, key, offset, ending: null);
-        StreamFrame.WritePayloadPrefix(ref start, (int)payload.Length);
+        Span<byte> prefix = stackalloc byte[MaxFieldsSize];
+        var prefixWriter = new WireWriter(prefix);
+        StreamFrame.Write(ref prefixWriter, key, offset, ending: null);
+        StreamFrame.WritePayloadPrefix(ref prefixWriter, (int)payload.Length);
 
         header.Write(packet);
         var writer = new WireWriter(packet[PacketHeader.Size..]);
         writer.Key((int)MessageKind.StreamData, WireType.Bytes);
-        writer.Varint((ulong)(start.Position + payload.Length));
-        writer.Raw(start.Written);
+        writer.Varint((ulong)(prefixWriter.Position + payload.Length));
+        writer.Raw(prefixWriter.Written);
         foreach (var segment in payload)
         {
             writer.Raw(segment.Span);

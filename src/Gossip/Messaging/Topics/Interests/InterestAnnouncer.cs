@@ -14,14 +14,14 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(1) };
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<NodeInstance, ulong> _acknowledged = [];
+    private readonly Dictionary<NodeInstance, ulong> _confirmedVersions = [];
     private readonly HashSet<NodeInstance> _sending = [];
-    private readonly SemaphoreSlim _publishing = new(1, 1);
-    private TaskCompletionSource _progress = NewProgress();
+    private readonly SemaphoreSlim _gossipLock = new(1, 1);
+    private TaskCompletionSource _progress = CreateSignal();
     private NodeInstance _self;
-    private ulong _published;
-    private ulong _awaited;
-    private int _waiting;
+    private ulong _gossipedVersion;
+    private ulong _awaitedVersion;
+    private int _waiterCount;
 
     /// <summary>Waits until all other alive members have confirmed the given version of the subscriptions, or a later one.</summary>
     /// <returns>The members that did not confirm in time.</returns>
@@ -29,12 +29,12 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     public async Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var timer = new CancellationTokenSource(timeout, host.TimeProvider);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken, stopped);
+        using var timeoutCts = new CancellationTokenSource(timeout, host.TimeProvider);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token, cancellationToken, stopped);
         lock (_gate)
         {
-            _waiting++;
-            _awaited = Math.Max(_awaited, version);
+            _waiterCount++;
+            _awaitedVersion = Math.Max(_awaitedVersion, version);
         }
 
         try
@@ -42,14 +42,14 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
             while (true)
             {
                 var (missing, progress) = FindMissing(version);
-                if (missing.IsEmpty || timer.IsCancellationRequested)
+                if (missing.IsEmpty || timeoutCts.IsCancellationRequested)
                 {
                     return missing;
                 }
 
                 try
                 {
-                    await progress.WaitAsync(end.Token).ConfigureAwait(false);
+                    await progress.WaitAsync(linkedCts.Token).ConfigureAwait(false);
                 }
                 catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
                 {
@@ -64,7 +64,7 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
         {
             lock (_gate)
             {
-                _waiting--;
+                _waiterCount--;
             }
         }
     }
@@ -72,21 +72,21 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     /// <summary>Announces the latest version by gossip.</summary>
     /// <exception cref="MetadataLimitException">The node's metadata has no room for the version.</exception>
     /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
-    public async Task PublishAsync(CancellationToken cancellationToken)
+    public async Task GossipVersionAsync(CancellationToken cancellationToken)
     {
-        await _publishing.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _gossipLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             var version = local.Version;
-            if (version > _published)
+            if (version > _gossipedVersion)
             {
                 await host.AnnounceAsync(InterestTracker.FactKey, version, cancellationToken).ConfigureAwait(false);
-                _published = version;
+                _gossipedVersion = version;
             }
         }
         finally
         {
-            _publishing.Release();
+            _gossipLock.Release();
         }
     }
 
@@ -95,19 +95,19 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     {
         lock (_gate)
         {
-            if (_waiting > 0)
+            if (_waiterCount > 0)
             {
                 Progress();
             }
         }
     }
 
-    private static TaskCompletionSource NewProgress() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private void Progress()
     {
         _progress.TrySetResult();
-        _progress = NewProgress();
+        _progress = CreateSignal();
     }
 
     /// <summary>
@@ -117,7 +117,7 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     private (ImmutableArray<NodeInstance> Missing, Task Progress) FindMissing(ulong version)
     {
         var missing = ImmutableArray.CreateBuilder<NodeInstance>();
-        List<NodeInstance> begin = [];
+        List<NodeInstance> newTargets = [];
         Task progress;
         lock (_gate)
         {
@@ -126,22 +126,22 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
             {
                 // This node has a new generation, and the confirmations were for the previous one.
                 _self = view.Local.Instance;
-                _acknowledged.Clear();
+                _confirmedVersions.Clear();
             }
 
-            foreach (var gone in _acknowledged.Keys.Where(instance => !IsAlive(view, instance)).ToArray())
+            foreach (var gone in _confirmedVersions.Keys.Where(instance => !IsAlive(view, instance)).ToArray())
             {
-                _acknowledged.Remove(gone);
+                _confirmedVersions.Remove(gone);
             }
 
             foreach (var member in view.Members)
             {
-                if (member is { IsLocal: false, State: MemberState.Alive } && _acknowledged.GetValueOrDefault(member.Instance) < version)
+                if (member is { IsLocal: false, State: MemberState.Alive } && _confirmedVersions.GetValueOrDefault(member.Instance) < version)
                 {
                     missing.Add(member.Instance);
                     if (_sending.Add(member.Instance))
                     {
-                        begin.Add(member.Instance);
+                        newTargets.Add(member.Instance);
                     }
                 }
             }
@@ -149,7 +149,7 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
             progress = _progress.Task;
         }
 
-        foreach (var instance in begin)
+        foreach (var instance in newTargets)
         {
             _ = SendAsync(instance);
         }
@@ -161,9 +161,9 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     {
         try
         {
-            ulong? known = null; // the version in the member's last reply; it decreases if the member has forgotten this node
-            var takesChanges = TakesChanges(host.View, instance);
-            for (var attempt = 1; !IsDone(instance, out var acknowledged); attempt++)
+            ulong? reportedVersion = null; // the version in the member's last reply; it decreases if the member has forgotten this node
+            var useIncremental = SupportsIncrementalChanges(host.View, instance);
+            for (var attempt = 1; !TryFinishSending(instance, out var confirmed); attempt++)
             {
                 if (attempt > 1)
                 {
@@ -171,7 +171,7 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
                 }
 
                 var self = host.View.Local.Instance;
-                var changes = takesChanges ? local.EncodeAfter(known ?? acknowledged) : null;
+                var changes = useIncremental ? local.EncodeChangesSince(reportedVersion ?? confirmed) : null;
                 var type = changes is null ? TopicMessage.Interests : TopicMessage.InterestChanges;
                 var payload = MessagePayload.FromBytes(changes ?? local.Encoded);
                 var (target, answer) = await sender.RequestAsync(instance.Id, type, payload, Options, stopped).ConfigureAwait(false);
@@ -179,9 +179,9 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
                 {
                     // If the member's version did not advance, it ignored the changes, so send the full list next. A member can ignore valid changes,
                     // because its check of the subscription limits counts the additions without subtracting the removals.
-                    takesChanges = TakesChanges(host.View, instance) && (changes is null || version > (known ?? acknowledged));
-                    known = version;
-                    if (Acknowledge(instance, self, version))
+                    useIncremental = SupportsIncrementalChanges(host.View, instance) && (changes is null || version > (reportedVersion ?? confirmed));
+                    reportedVersion = version;
+                    if (RecordConfirmation(instance, self, version))
                     {
                         attempt = 0; // resets the backoff, so that later changes are sent at once
                     }
@@ -205,21 +205,21 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     /// <summary>
     /// Whether a node accepts incremental changes to subscriptions. Nodes that run version 0.1 of the library accept only the complete list.
     /// </summary>
-    public static bool TakesChanges(ClusterView view, NodeInstance instance) => view.Find(instance.Id)?.Features.Contains(FeatureNames.InterestChanges, StringComparer.Ordinal) == true;
+    public static bool SupportsIncrementalChanges(ClusterView view, NodeInstance instance) => view.Find(instance.Id)?.Features.Contains(FeatureNames.InterestChanges, StringComparer.Ordinal) == true;
 
     /// <summary>
     /// Records the version that a member has confirmed. Returns false if the confirmation is not new, or is for an earlier generation of this node.
     /// </summary>
-    private bool Acknowledge(NodeInstance by, NodeInstance self, ulong version)
+    private bool RecordConfirmation(NodeInstance member, NodeInstance self, ulong version)
     {
         lock (_gate)
         {
-            if (self != _self || version <= _acknowledged.GetValueOrDefault(by))
+            if (self != _self || version <= _confirmedVersions.GetValueOrDefault(member))
             {
                 return false;
             }
 
-            _acknowledged[by] = version;
+            _confirmedVersions[member] = version;
             Progress();
             return true;
         }
@@ -229,12 +229,12 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     /// Ends sending to a member and returns true if no caller is waiting, the member is not alive, or it has confirmed every awaited version. The next
     /// <see cref="AnnounceAsync"/> restarts sending.
     /// </summary>
-    private bool IsDone(NodeInstance instance, out ulong acknowledged)
+    private bool TryFinishSending(NodeInstance instance, out ulong confirmed)
     {
         lock (_gate)
         {
-            acknowledged = _acknowledged.GetValueOrDefault(instance);
-            if (_waiting > 0 && IsAlive(host.View, instance) && acknowledged < _awaited)
+            confirmed = _confirmedVersions.GetValueOrDefault(instance);
+            if (_waiterCount > 0 && IsAlive(host.View, instance) && confirmed < _awaitedVersion)
             {
                 return false;
             }

@@ -133,6 +133,6 @@ internal static class InterestFormat
         }
 
         change = new InterestChange(new Interest(pattern, group), isWithdrawn);
-        return !reader.Malformed && TopicSyntax.Flaw(pattern, isPattern: true, out _) is null;
+        return !reader.Malformed && TopicSyntax.FindError(pattern, isPattern: true, out _) is null;
     }
 }

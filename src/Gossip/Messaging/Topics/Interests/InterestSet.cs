@@ -9,10 +9,10 @@ namespace Gossip.Messaging;
 internal sealed class InterestSet
 {
     /// <summary>The wire overhead of an entry in bytes: the field key and length of the entry itself, of its pattern and of its queue group.</summary>
-    private const int EntryFraming = 12;
+    private const int EntryOverhead = 12;
 
     /// <summary>The number of recent changes that are kept. A node that is further behind is sent all subscriptions instead.</summary>
-    private const int KeptChanges = 128;
+    private const int MaxRetainedChanges = 128;
 
     private readonly Dictionary<Interest, int> _counts = [];
     private readonly Queue<InterestChange> _changes = [];
@@ -28,7 +28,7 @@ internal sealed class InterestSet
     public ReadOnlyMemory<byte> Encoded => _encoded ??= InterestFormat.Encode(Version, _counts.Keys);
 
     /// <summary>Encodes the changes made after a version. Returns null if some of these changes have been discarded.</summary>
-    public ReadOnlyMemory<byte>? EncodeAfter(ulong version) => version <= Version && Version - version <= (ulong)_changes.Count
+    public ReadOnlyMemory<byte>? EncodeChangesSince(ulong version) => version <= Version && Version - version <= (ulong)_changes.Count
         ? InterestFormat.EncodeChanges(Version, _changes.Skip(_changes.Count - (int)(Version - version)))
         : (ReadOnlyMemory<byte>?)null;
 
@@ -54,7 +54,7 @@ internal sealed class InterestSet
         }
 
         _counts.Add(interest, 1);
-        Change(size, new InterestChange(interest, IsWithdrawn: false));
+        RecordChange(size, new InterestChange(interest, IsWithdrawn: false));
     }
 
     /// <summary>Decrements the reference count of a subscription, and removes the subscription when the count reaches zero.</summary>
@@ -68,12 +68,12 @@ internal sealed class InterestSet
         }
 
         _counts.Remove(interest);
-        Change(_size - SizeOf(interest), new InterestChange(interest, IsWithdrawn: true));
+        RecordChange(_size - SizeOf(interest), new InterestChange(interest, IsWithdrawn: true));
     }
 
-    private void Change(int size, in InterestChange change)
+    private void RecordChange(int size, in InterestChange change)
     {
-        if (_changes.Count == KeptChanges)
+        if (_changes.Count == MaxRetainedChanges)
         {
             _changes.Dequeue();
         }
@@ -86,5 +86,5 @@ internal sealed class InterestSet
 
     /// <summary>An upper bound for the encoded size of an interest, in bytes.</summary>
     public static int SizeOf(in Interest interest) =>
-        EntryFraming + Encoding.UTF8.GetByteCount(interest.Pattern) + Encoding.UTF8.GetByteCount(interest.Group ?? "");
+        EntryOverhead + Encoding.UTF8.GetByteCount(interest.Pattern) + Encoding.UTF8.GetByteCount(interest.Group ?? "");
 }

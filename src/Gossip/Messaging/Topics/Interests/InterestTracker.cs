@@ -13,15 +13,15 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
     public const string FactKey = "topics";
 
     /// <summary>The maximum number of concurrent fetches. The limit keeps a node that joins a large cluster from being flooded with replies.</summary>
-    private const int Concurrency = 16;
+    private const int MaxConcurrentFetches = 16;
 
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(1) };
 
     private readonly Lock _gate = new();
     private readonly KnownInterests _known = new();
     private readonly Dictionary<NodeInstance, TaskCompletionSource> _fetching = [];
-    private readonly SemaphoreSlim _slots = new(Concurrency, Concurrency);
-    private bool _isLooking;
+    private readonly SemaphoreSlim _slots = new(MaxConcurrentFetches, MaxConcurrentFetches);
+    private bool _isRefreshing;
     private bool _hasChanged;
     private volatile bool _hasCaughtUp;
 
@@ -39,10 +39,10 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
 
     /// <summary>
     /// Waits until this node knows the subscriptions of the members in its view, so that its first publication reaches all subscribers. If a member does not
-    /// answer, the wait ends after the request timeout (1 s) or after <paramref name="most"/>, whichever is shorter.
+    /// answer, the wait ends after the request timeout (1 s) or after <paramref name="maxWait"/>, whichever is shorter.
     /// </summary>
-    public ValueTask CatchUpAsync(TimeSpan most, CancellationToken cancellationToken) =>
-        _hasCaughtUp ? default : new(WaitForFirstAsync(most < Options.Timeout ? most : Options.Timeout, cancellationToken));
+    public ValueTask CatchUpAsync(TimeSpan maxWait, CancellationToken cancellationToken) =>
+        _hasCaughtUp ? default : new(WaitForInitialFetchAsync(maxWait < Options.Timeout ? maxWait : Options.Timeout, cancellationToken));
 
     public void Match(string topic, List<Subscriber> found)
     {
@@ -52,11 +52,11 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
         }
     }
 
-    public int NextTurn(string group)
+    public int NextRoundRobinIndex(string group)
     {
         lock (_gate)
         {
-            return _known.NextTurn(group);
+            return _known.NextRoundRobinIndex(group);
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
     /// </summary>
     public MessagePayload OnChanges(MessageContext context) =>
         InterestFormat.TryReadChanges(context.Payload.Encoded.Span, out var version, out var changes)
-            ? Apply(context.Sender, sender => _known.Change(sender, version, changes))
+            ? Apply(context.Sender, sender => _known.ApplyChanges(sender, version, changes))
             : throw Malformed(context.Sender);
 
     /// <summary>Handles a change of the cluster view. The work runs on the thread pool, because the caller must not be blocked.</summary>
@@ -81,18 +81,18 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
         lock (_gate)
         {
             _hasChanged = true;
-            if (_isLooking || stopped.IsCancellationRequested)
+            if (_isRefreshing || stopped.IsCancellationRequested)
             {
                 return;
             }
 
-            _isLooking = true;
+            _isRefreshing = true;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(static follower => follower.Refresh(), this, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(static tracker => tracker.Refresh(), this, preferLocal: false);
     }
 
-    private async Task WaitForFirstAsync(TimeSpan most, CancellationToken cancellationToken)
+    private async Task WaitForInitialFetchAsync(TimeSpan maxWait, CancellationToken cancellationToken)
     {
         var view = host.View;
         RefreshFrom(view);
@@ -105,7 +105,7 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
         }
 
         // Gossip about a new subscription may not have reached this node yet, so members with no known subscriptions are asked, too.
-        await Task.WhenAll(running.Concat(others.Select(FetchOnceAsync))).WaitAsync(most, host.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(running.Concat(others.Select(FetchOnceAsync))).WaitAsync(maxWait, host.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         _hasCaughtUp = true;
     }
@@ -140,7 +140,7 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
                 {
                     if (!_hasChanged)
                     {
-                        _isLooking = false;
+                        _isRefreshing = false;
                         return;
                     }
 
@@ -155,27 +155,27 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
             host.Logger.FollowingFailed(e);
             lock (_gate)
             {
-                _isLooking = false; // the next view change restarts the refresh
+                _isRefreshing = false; // the next view change restarts the refresh
             }
         }
     }
 
     private void RefreshFrom(ClusterView view)
     {
-        List<NodeInstance> wanted = [];
+        List<NodeInstance> toFetch = [];
         lock (_gate)
         {
-            _known.Keep(IsMember);
+            _known.RetainOnly(IsMember);
             foreach (var member in view.Members)
             {
                 if (IsBehind(member) && _fetching.TryAdd(member.Instance, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)))
                 {
-                    wanted.Add(member.Instance);
+                    toFetch.Add(member.Instance);
                 }
             }
         }
 
-        foreach (var instance in wanted)
+        foreach (var instance in toFetch)
         {
             _ = FetchAsync(instance);
         }
@@ -185,15 +185,15 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
     {
         try
         {
-            for (var attempt = 1; !IsDone(instance); attempt++)
+            for (var attempt = 1; !TryFinishFetching(instance); attempt++)
             {
                 if (attempt > 1)
                 {
                     await Task.Delay(RetrySchedule.AfterFailure(attempt - 1), host.TimeProvider, stopped).ConfigureAwait(false);
                 }
 
-                var answer = await AskAsync(instance).ConfigureAwait(false);
-                if (!TryTake(instance, answer))
+                var answer = await RequestInterestsAsync(instance).ConfigureAwait(false);
+                if (!TryApplyReply(instance, answer))
                 {
                     host.Logger.FetchFailed(instance, answer.Outcome, answer.Error);
                 }
@@ -213,14 +213,14 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
         }
     }
 
-    private async Task FetchOnceAsync(NodeInstance instance) => TryTake(instance, await AskAsync(instance).ConfigureAwait(false));
+    private async Task FetchOnceAsync(NodeInstance instance) => TryApplyReply(instance, await RequestInterestsAsync(instance).ConfigureAwait(false));
 
-    private async Task<Answer> AskAsync(NodeInstance instance)
+    private async Task<Answer> RequestInterestsAsync(NodeInstance instance)
     {
         await _slots.WaitAsync(stopped).ConfigureAwait(false);
         try
         {
-            var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.InterestsWanted, MessagePayload.Empty, Options, stopped).ConfigureAwait(false);
+            var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.GetInterests, MessagePayload.Empty, Options, stopped).ConfigureAwait(false);
             return target == instance ? answer : new Answer(SendOutcome.Left);
         }
         finally
@@ -229,7 +229,7 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
         }
     }
 
-    private bool TryTake(NodeInstance instance, in Answer answer)
+    private bool TryApplyReply(NodeInstance instance, in Answer answer)
     {
         if (answer.Outcome != SendOutcome.Handled || !InterestFormat.TryRead(answer.Reply.Encoded.Span, out var version, out var interests))
         {
@@ -251,7 +251,7 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
     /// Ends fetching from a member and returns true if its latest version is known, or it is neither alive nor suspected. A later view change restarts
     /// fetching if needed.
     /// </summary>
-    private bool IsDone(NodeInstance instance)
+    private bool TryFinishFetching(NodeInstance instance)
     {
         lock (_gate)
         {

@@ -4,9 +4,9 @@ namespace Gossip.Messaging;
 internal sealed class KnownInterests
 {
     private readonly TopicTrie<Subscriber> _trie = new();
-    private readonly Dictionary<NodeInstance, Known> _known = [];
-    private readonly Dictionary<string, int> _groups = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, int> _turns = new(StringComparer.Ordinal);
+    private readonly Dictionary<NodeInstance, NodeInterests> _known = [];
+    private readonly Dictionary<string, int> _groupRefCounts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _roundRobinIndexes = new(StringComparer.Ordinal);
 
     /// <summary>The number of nodes with known subscriptions.</summary>
     public int Count => _known.Count;
@@ -22,8 +22,8 @@ internal sealed class KnownInterests
             return;
         }
 
-        Drop(instance);
-        var known = new Known { Version = version };
+        RemoveNode(instance);
+        var known = new NodeInterests { Version = version };
         _known.Add(instance, known);
         foreach (var interest in interests)
         {
@@ -35,7 +35,7 @@ internal sealed class KnownInterests
     /// Applies incremental changes, the last of which produced <paramref name="version"/>. Does nothing if earlier changes are missing, or if the
     /// result could exceed the limits.
     /// </summary>
-    public void Change(NodeInstance instance, ulong version, ReadOnlySpan<InterestChange> changes)
+    public void ApplyChanges(NodeInstance instance, ulong version, ReadOnlySpan<InterestChange> changes)
     {
         var before = VersionOf(instance);
         if (version <= before || version - before > (ulong)changes.Length)
@@ -44,7 +44,7 @@ internal sealed class KnownInterests
         }
 
         changes = changes[^(int)(version - before)..];
-        var known = _known.GetValueOrDefault(instance) ?? new Known();
+        var known = _known.GetValueOrDefault(instance) ?? new NodeInterests();
         var (count, size) = (known.Interests.Count, known.Size);
         foreach (var (interest, isWithdrawn) in changes)
         {
@@ -74,11 +74,11 @@ internal sealed class KnownInterests
     }
 
     /// <summary>Removes the subscriptions of nodes that left or died. If such a node returns, its subscriptions are fetched again.</summary>
-    public void Keep(Func<NodeInstance, bool> takesPart)
+    public void RetainOnly(Func<NodeInstance, bool> isMember)
     {
-        foreach (var instance in _known.Keys.Where(instance => !takesPart(instance)).ToArray())
+        foreach (var instance in _known.Keys.Where(instance => !isMember(instance)).ToArray())
         {
-            Drop(instance);
+            RemoveNode(instance);
         }
     }
 
@@ -87,18 +87,18 @@ internal sealed class KnownInterests
     /// <summary>
     /// Returns the round-robin counter of a queue group, and advances it. The counter is kept only while another node subscribes in that group.
     /// </summary>
-    public int NextTurn(string group)
+    public int NextRoundRobinIndex(string group)
     {
-        var turn = _turns.GetValueOrDefault(group);
-        if (_groups.ContainsKey(group))
+        var index = _roundRobinIndexes.GetValueOrDefault(group);
+        if (_groupRefCounts.ContainsKey(group))
         {
-            _turns[group] = unchecked(turn + 1);
+            _roundRobinIndexes[group] = unchecked(index + 1);
         }
 
-        return turn;
+        return index;
     }
 
-    private void Drop(NodeInstance instance)
+    private void RemoveNode(NodeInstance instance)
     {
         if (_known.Remove(instance, out var known))
         {
@@ -109,7 +109,7 @@ internal sealed class KnownInterests
         }
     }
 
-    private void Add(NodeInstance instance, Known known, in Interest interest)
+    private void Add(NodeInstance instance, NodeInterests known, in Interest interest)
     {
         if (!known.Interests.Add(interest))
         {
@@ -120,11 +120,11 @@ internal sealed class KnownInterests
         _trie.Add(interest.Pattern, new Subscriber(instance, interest.Group));
         if (interest.Group is { } group)
         {
-            _groups[group] = _groups.GetValueOrDefault(group) + 1;
+            _groupRefCounts[group] = _groupRefCounts.GetValueOrDefault(group) + 1;
         }
     }
 
-    private void Remove(NodeInstance instance, Known known, in Interest interest)
+    private void Remove(NodeInstance instance, NodeInterests known, in Interest interest)
     {
         if (!known.Interests.Remove(interest))
         {
@@ -133,14 +133,14 @@ internal sealed class KnownInterests
 
         known.Size -= InterestSet.SizeOf(interest);
         _trie.Remove(interest.Pattern, new Subscriber(instance, interest.Group));
-        if (interest.Group is { } group && --_groups[group] == 0)
+        if (interest.Group is { } group && --_groupRefCounts[group] == 0)
         {
-            _groups.Remove(group);
-            _turns.Remove(group);
+            _groupRefCounts.Remove(group);
+            _roundRobinIndexes.Remove(group);
         }
     }
 
-    private sealed class Known
+    private sealed class NodeInterests
     {
         public ulong Version { get; set; }
 

@@ -10,18 +10,18 @@ namespace Gossip.Transport;
 internal sealed class HttpLink : IByteLink
 {
     private const int BothDirections = 2;
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly HttpExchange _exchange;
     private readonly Bits128 _session;
     private readonly TimeProvider _time;
     private readonly SendSequence _sent = new();
     private readonly ReceiveSequence _received = new();
-    private readonly ITimer _keepAlives;
+    private readonly ITimer _keepAliveTimer;
     private ReadOnlyMemory<byte> _unread;
-    private bool _polls;
-    private int _ended;
+    private bool _isPolling;
+    private int _endedDirections;
 
     private HttpLink(HttpExchange exchange, Bits128 session, NodeEndpoint peer, TimeProvider time)
     {
@@ -29,15 +29,15 @@ internal sealed class HttpLink : IByteLink
         _session = session;
         _time = time;
         RemoteEndpoint = peer;
-        _keepAlives = time.CreateTimer(static link => ((HttpLink)link!).SendKeepAlive(), this, HttpTiming.Hold, HttpTiming.Hold);
+        _keepAliveTimer = time.CreateTimer(static link => ((HttpLink)link!).SendKeepAlive(), this, HttpTiming.HoldTimeout, HttpTiming.HoldTimeout);
     }
 
     public NodeEndpoint RemoteEndpoint { get; }
 
-    /// <summary>Opens a session with a node. Throws the same exceptions as <see cref="HttpExchange.AskAsync"/>.</summary>
+    /// <summary>Opens a session with a node. Throws the same exceptions as <see cref="HttpExchange.SendAsync"/>.</summary>
     public static async Task<HttpLink> OpenAsync(HttpExchange exchange, NodeEndpoint peer, TimeProvider time, CancellationToken cancellationToken)
     {
-        var opened = await exchange.AskAsync(new HttpSegment(HttpSegmentKind.Open, Session: 0), cancellationToken).ConfigureAwait(false);
+        var opened = await exchange.SendAsync(new HttpSegment(HttpSegmentKind.Open, Session: 0), cancellationToken).ConfigureAwait(false);
         return new HttpLink(exchange, opened.Session, peer, time);
     }
 
@@ -45,18 +45,18 @@ internal sealed class HttpLink : IByteLink
     {
         while (_unread.IsEmpty && !_received.IsEnded)
         {
-            Volatile.Write(ref _polls, true);
-            var answer = await AskAsync(new HttpSegment(HttpSegmentKind.Poll, _session, _received.Next), cancellationToken).ConfigureAwait(false);
-            Volatile.Write(ref _polls, false);
-            if (!_received.TryTake(answer.Offset, answer.Payload.Length, answer.IsLast, out var known))
+            Volatile.Write(ref _isPolling, true);
+            var answer = await SendWithRetryAsync(new HttpSegment(HttpSegmentKind.Poll, _session, _received.Next), cancellationToken).ConfigureAwait(false);
+            Volatile.Write(ref _isPolling, false);
+            if (!_received.TryAdd(answer.Offset, answer.Payload.Length, answer.IsLast, out var duplicateCount))
             {
                 throw new InvalidDataException("The server skipped bytes of the session.");
             }
 
-            _unread = answer.Payload[known..];
+            _unread = answer.Payload[duplicateCount..];
             if (_received.IsEnded)
             {
-                await OnEndedAsync().ConfigureAwait(false);
+                await OnDirectionEndedAsync().ConfigureAwait(false);
             }
         }
 
@@ -68,7 +68,7 @@ internal sealed class HttpLink : IByteLink
 
     public async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
-        _sent.Offer(bytes.Length);
+        _sent.Add(bytes.Length);
         while (!_sent.IsAcknowledged)
         {
             var rest = bytes[^_sent.Unacknowledged..];
@@ -84,21 +84,21 @@ internal sealed class HttpLink : IByteLink
             await PushAsync(default, isLast: true, cancellationToken).ConfigureAwait(false);
         }
 
-        await OnEndedAsync().ConfigureAwait(false);
+        await OnDirectionEndedAsync().ConfigureAwait(false);
     }
 
     public void Dispose()
     {
-        _keepAlives.Dispose();
-        if (Volatile.Read(ref _ended) < BothDirections)
+        _keepAliveTimer.Dispose();
+        if (Volatile.Read(ref _endedDirections) < BothDirections)
         {
-            _ = TryTellAsync(HttpSegmentKind.Close); // otherwise the server would wait for this side until its timeout
+            _ = SendBestEffortAsync(HttpSegmentKind.Close); // otherwise the server would wait for this side until its timeout
         }
     }
 
     private async Task PushAsync(ReadOnlyMemory<byte> bytes, bool isLast, CancellationToken cancellationToken)
     {
-        var answer = await AskAsync(new HttpSegment(HttpSegmentKind.Push, _session, _sent.Acknowledged, isLast, bytes), cancellationToken).ConfigureAwait(false);
+        var answer = await SendWithRetryAsync(new HttpSegment(HttpSegmentKind.Push, _session, _sent.Acknowledged, isLast, bytes), cancellationToken).ConfigureAwait(false);
         if (!_sent.TryAcknowledge(answer.Offset))
         {
             throw new InvalidDataException("The server acknowledged bytes that were never sent.");
@@ -108,24 +108,24 @@ internal sealed class HttpLink : IByteLink
     /// <summary>
     /// Records that one direction has ended. When both have ended, sends the close request, which acknowledges the end of the server's data.
     /// </summary>
-    private Task OnEndedAsync() => Interlocked.Increment(ref _ended) == BothDirections ? TryTellAsync(HttpSegmentKind.Close) : Task.CompletedTask;
+    private Task OnDirectionEndedAsync() => Interlocked.Increment(ref _endedDirections) == BothDirections ? SendBestEffortAsync(HttpSegmentKind.Close) : Task.CompletedTask;
 
     /// <summary>
     /// Sends a keep-alive unless a poll is outstanding. Polling stops while the reader is busy, and the server ends a session that receives no requests.
     /// </summary>
     private void SendKeepAlive()
     {
-        if (!Volatile.Read(ref _polls))
+        if (!Volatile.Read(ref _isPolling))
         {
-            _ = TryTellAsync(HttpSegmentKind.Stay);
+            _ = SendBestEffortAsync(HttpSegmentKind.KeepAlive);
         }
     }
 
-    private async Task TryTellAsync(HttpSegmentKind kind)
+    private async Task SendBestEffortAsync(HttpSegmentKind kind)
     {
         try
         {
-            await _exchange.AskAsync(new HttpSegment(kind, _session, _received.Next), CancellationToken.None).ConfigureAwait(false);
+            await _exchange.SendAsync(new HttpSegment(kind, _session, _received.Next), CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception)
         {
@@ -133,18 +133,18 @@ internal sealed class HttpLink : IByteLink
         }
     }
 
-    private async Task<HttpSegment> AskAsync(HttpSegment segment, CancellationToken cancellationToken)
+    private async Task<HttpSegment> SendWithRetryAsync(HttpSegment segment, CancellationToken cancellationToken)
     {
-        var since = _time.GetTimestamp();
-        for (var pause = FirstPause; ; pause = 2 * pause < LongestPause ? 2 * pause : LongestPause)
+        var start = _time.GetTimestamp();
+        for (var delay = InitialRetryDelay; ; delay = 2 * delay < MaxRetryDelay ? 2 * delay : MaxRetryDelay)
         {
             try
             {
-                return await _exchange.AskAsync(segment, cancellationToken).ConfigureAwait(false);
+                return await _exchange.SendAsync(segment, cancellationToken).ConfigureAwait(false);
             }
-            catch (IOException error) when (MayPass(error) && _time.GetElapsedTime(since) < HttpTiming.SessionTimeout)
+            catch (IOException error) when (IsTransient(error) && _time.GetElapsedTime(start) < HttpTiming.SessionTimeout)
             {
-                await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(delay, _time, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -153,6 +153,6 @@ internal sealed class HttpLink : IByteLink
     /// Whether a request may succeed if it is retried. That holds for a lost request, and for the statuses that a proxy returns while its server is slow or
     /// restarting.
     /// </summary>
-    private static bool MayPass(IOException error) => error is not LinkRefusedException refused
+    private static bool IsTransient(IOException error) => error is not LinkRefusedException refused
         || refused.Status is HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 }

@@ -18,7 +18,7 @@ internal enum HttpSegmentKind : byte
     Poll = 3,
 
     /// <summary>A keep-alive that the client sends while it is not polling.</summary>
-    Stay = 4,
+    KeepAlive = 4,
 
     /// <summary>Ends the session. The end is clean if both directions have ended and the offset acknowledges everything that the server sent.</summary>
     Close = 5,
@@ -35,7 +35,7 @@ internal enum HttpSegmentKind : byte
 /// <param name="Payload">The next bytes of the byte stream that the session carries.</param>
 internal readonly record struct HttpSegment(HttpSegmentKind Kind, Bits128 Session, long Offset = 0, bool IsLast = false, ReadOnlyMemory<byte> Payload = default)
 {
-    public const int HeadSize = 32;
+    public const int HeaderSize = 32;
 
     /// <summary>
     /// The largest payload in bytes. It is below the default body limit of proxies (nginx: 1 MiB), and small enough to send quickly on a slow
@@ -57,41 +57,41 @@ internal readonly record struct HttpSegment(HttpSegmentKind Kind, Bits128 Sessio
 
     public byte[] ToArray()
     {
-        var bytes = new byte[HeadSize + Payload.Length];
+        var bytes = new byte[HeaderSize + Payload.Length];
         bytes[0] = Version;
         bytes[KindAt] = (byte)Kind;
         bytes[IsLastAt] = IsLast ? (byte)1 : (byte)0;
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(LengthAt), Payload.Length);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(OffsetAt), Offset);
         Session.Write(bytes.AsSpan(SessionAt));
-        Payload.Span.CopyTo(bytes.AsSpan(HeadSize));
+        Payload.Span.CopyTo(bytes.AsSpan(HeaderSize));
         return bytes;
     }
 
     /// <summary>Reads the header, which includes the length of the payload.</summary>
-    public static bool TryReadHead(ReadOnlySpan<byte> bytes, out HttpSegment head, out int length)
+    public static bool TryReadHeader(ReadOnlySpan<byte> bytes, out HttpSegment header, out int length)
     {
-        (head, length) = (default, 0);
-        if (bytes.Length < HeadSize || bytes[0] != Version || bytes[KindAt] is < (byte)HttpSegmentKind.Open or > (byte)HttpSegmentKind.Close || bytes[IsLastAt] > 1)
+        (header, length) = (default, 0);
+        if (bytes.Length < HeaderSize || bytes[0] != Version || bytes[KindAt] is < (byte)HttpSegmentKind.Open or > (byte)HttpSegmentKind.Close || bytes[IsLastAt] > 1)
         {
             return false;
         }
 
         length = BinaryPrimitives.ReadInt32BigEndian(bytes[LengthAt..]);
         var offset = BinaryPrimitives.ReadInt64BigEndian(bytes[OffsetAt..]);
-        head = new HttpSegment((HttpSegmentKind)bytes[KindAt], Bits128.Read(bytes[SessionAt..]), offset, bytes[IsLastAt] == 1);
+        header = new HttpSegment((HttpSegmentKind)bytes[KindAt], Bits128.Read(bytes[SessionAt..]), offset, bytes[IsLastAt] == 1);
         return length is >= 0 and <= MaxPayload && offset is >= 0 and <= MaxOffset;
     }
 
     /// <summary>Reads a whole segment. Its payload is a slice of <paramref name="bytes"/>, not a copy.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, out HttpSegment segment)
     {
-        if (!TryReadHead(bytes.Span, out segment, out var length) || bytes.Length != HeadSize + length)
+        if (!TryReadHeader(bytes.Span, out segment, out var length) || bytes.Length != HeaderSize + length)
         {
             return false;
         }
 
-        segment = segment with { Payload = bytes[HeadSize..] };
+        segment = segment with { Payload = bytes[HeaderSize..] };
         return true;
     }
 }

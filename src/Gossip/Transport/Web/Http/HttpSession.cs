@@ -11,27 +11,27 @@ namespace Gossip.Transport;
 /// </summary>
 internal sealed class HttpSession : IByteLink
 {
-    private static readonly HttpAnswer Impossible = HttpAnswer.Refuse(HttpStatusCode.Conflict, "The offset is not valid for this session.");
+    private static readonly HttpAnswer InvalidOffset = HttpAnswer.Error(HttpStatusCode.Conflict, "The offset is not valid for this session.");
 
     private readonly Lock _gate = new();
     private readonly TimeProvider _time;
-    private readonly ITimer _patience;
+    private readonly ITimer _idleTimer;
     private readonly SendSequence _sent = new();
     private readonly ReceiveSequence _received = new();
-    private TaskCompletionSource _change = NewChange();
+    private TaskCompletionSource _stateChanged = CreateSignal();
     private ReadOnlyMemory<byte> _sending;
     private ReadOnlyMemory<byte> _unread;
-    private Exception? _end;
-    private int _requests;
-    private long _lastPush;
-    private long _lastPoll;
+    private Exception? _endReason;
+    private int _activeRequests;
+    private long _lastPushId;
+    private long _lastPollId;
 
     public HttpSession(Bits128 id, NodeEndpoint remote, TimeProvider time)
     {
         Id = id;
         RemoteEndpoint = remote;
         _time = time;
-        _patience = time.CreateTimer(
+        _idleTimer = time.CreateTimer(
             static session => ((HttpSession)session!).End(new TimeoutException($"The peer sent no request for {HttpTiming.SessionTimeout}.")), this, HttpTiming.SessionTimeout, Timeout.InfiniteTimeSpan);
     }
 
@@ -39,7 +39,7 @@ internal sealed class HttpSession : IByteLink
 
     public NodeEndpoint RemoteEndpoint { get; }
 
-    public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) => await WhenAsync<int>(
+    public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) => await WaitForResultAsync<int>(
         () =>
         {
             if (_unread.IsEmpty && !_received.IsEnded)
@@ -62,7 +62,7 @@ internal sealed class HttpSession : IByteLink
         {
             ThrowIfEnded();
             _sending = bytes;
-            _sent.Offer(bytes.Length);
+            _sent.Add(bytes.Length);
             Signal();
         }
 
@@ -83,7 +83,7 @@ internal sealed class HttpSession : IByteLink
     public void Dispose()
     {
         End(new ObjectDisposedException(nameof(HttpSession)));
-        _patience.Dispose();
+        _idleTimer.Dispose();
     }
 
     /// <summary>Answers a request of this session, at once or when there is data for it. An invalid request is refused, and moves no offset.</summary>
@@ -91,13 +91,13 @@ internal sealed class HttpSession : IByteLink
     {
         lock (_gate)
         {
-            if (_end is not null)
+            if (_endReason is not null)
             {
                 return HttpAnswer.NoSession;
             }
 
-            _requests++;
-            _patience.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _activeRequests++;
+            _idleTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
 
         try
@@ -107,16 +107,16 @@ internal sealed class HttpSession : IByteLink
                 HttpSegmentKind.Push => await PushAsync(request, cancellationToken).ConfigureAwait(false),
                 HttpSegmentKind.Poll => await PollAsync(request, cancellationToken).ConfigureAwait(false),
                 HttpSegmentKind.Close => Close(request),
-                _ => HttpAnswer.With(request),
+                _ => HttpAnswer.Ok(request),
             };
         }
         finally
         {
             lock (_gate)
             {
-                if (--_requests == 0 && _end is null)
+                if (--_activeRequests == 0 && _endReason is null)
                 {
-                    _patience.Change(HttpTiming.SessionTimeout, Timeout.InfiniteTimeSpan);
+                    _idleTimer.Change(HttpTiming.SessionTimeout, Timeout.InfiniteTimeSpan);
                 }
             }
         }
@@ -125,43 +125,43 @@ internal sealed class HttpSession : IByteLink
     /// <summary>Accepts bytes from the client, as soon as the previous ones have been read.</summary>
     private Task<HttpAnswer> PushAsync(HttpSegment request, CancellationToken cancellationToken)
     {
-        var turn = NextTurn(ref _lastPush);
-        return WhileHeldAsync(() => turn == _lastPush ? TryTake(request) : Acknowledge(request), () => Acknowledge(request), cancellationToken);
+        var requestId = NextRequestId(ref _lastPushId);
+        return HoldRequestAsync(() => requestId == _lastPushId ? TryAnswerPush(request) : Acknowledge(request), () => Acknowledge(request), cancellationToken);
     }
 
-    private HttpAnswer? TryTake(in HttpSegment request)
+    private HttpAnswer? TryAnswerPush(in HttpSegment request)
     {
         if (!_unread.IsEmpty && request.Offset + request.Payload.Length > _received.Next)
         {
             return null;
         }
 
-        if (!_received.TryTake(request.Offset, request.Payload.Length, request.IsLast, out var known))
+        if (!_received.TryAdd(request.Offset, request.Payload.Length, request.IsLast, out var duplicateCount))
         {
-            return Impossible;
+            return InvalidOffset;
         }
 
-        if (known < request.Payload.Length)
+        if (duplicateCount < request.Payload.Length)
         {
-            _unread = request.Payload[known..];
+            _unread = request.Payload[duplicateCount..];
         }
 
         Signal();
         return Acknowledge(request);
     }
 
-    private HttpAnswer Acknowledge(in HttpSegment request) => HttpAnswer.With(new HttpSegment(request.Kind, Id, _received.Next));
+    private HttpAnswer Acknowledge(in HttpSegment request) => HttpAnswer.Ok(new HttpSegment(request.Kind, Id, _received.Next));
 
     /// <summary>Answers with the bytes that the client has not acknowledged, as soon as there are any.</summary>
     private Task<HttpAnswer> PollAsync(HttpSegment request, CancellationToken cancellationToken)
     {
-        var turn = NextTurn(ref _lastPoll);
+        var requestId = NextRequestId(ref _lastPollId);
         return TryAcknowledge(request.Offset)
-            ? WhileHeldAsync(() => turn == _lastPoll ? TryGive(request) : HttpAnswer.With(request), () => HttpAnswer.With(request), cancellationToken)
-            : Task.FromResult(Impossible);
+            ? HoldRequestAsync(() => requestId == _lastPollId ? TryAnswerPoll(request) : HttpAnswer.Ok(request), () => HttpAnswer.Ok(request), cancellationToken)
+            : Task.FromResult(InvalidOffset);
     }
 
-    private HttpAnswer? TryGive(in HttpSegment request)
+    private HttpAnswer? TryAnswerPoll(in HttpSegment request)
     {
         if (_sent.IsAcknowledged)
         {
@@ -170,14 +170,14 @@ internal sealed class HttpSession : IByteLink
 
         var rest = _sent.Unacknowledged;
         var bytes = _sending.Slice(_sending.Length - rest, Math.Min(rest, HttpSegment.MaxPayload));
-        return HttpAnswer.With(new HttpSegment(request.Kind, Id, _sent.Acknowledged, _sent.IsEnded && bytes.Length == rest, bytes)); // copied here, because the sender reuses its buffer
+        return HttpAnswer.Ok(new HttpSegment(request.Kind, Id, _sent.Acknowledged, _sent.IsEnded && bytes.Length == rest, bytes)); // copied here, because the sender reuses its buffer
     }
 
     private HttpAnswer Close(in HttpSegment request)
     {
         if (!TryAcknowledge(request.Offset))
         {
-            return Impossible;
+            return InvalidOffset;
         }
 
         if (!(_sent.IsEnded && _sent.IsAcknowledged && _received.IsEnded))
@@ -185,7 +185,7 @@ internal sealed class HttpSession : IByteLink
             End(new IOException("The peer closed the session."));
         }
 
-        return HttpAnswer.With(request);
+        return HttpAnswer.Ok(request);
     }
 
     private bool TryAcknowledge(long offset)
@@ -197,7 +197,7 @@ internal sealed class HttpSession : IByteLink
         }
     }
 
-    private long NextTurn(ref long last)
+    private long NextRequestId(ref long last)
     {
         lock (_gate)
         {
@@ -210,7 +210,7 @@ internal sealed class HttpSession : IByteLink
     {
         try
         {
-            await WhenAsync<bool>(
+            await WaitForResultAsync<bool>(
                 () =>
                 {
                     if (_sent.IsAcknowledged)
@@ -232,28 +232,28 @@ internal sealed class HttpSession : IByteLink
     }
 
     /// <summary>
-    /// Holds a request until <paramref name="attempt"/> has an answer. If there is none within <see cref="HttpTiming.Hold"/>, returns the result of
-    /// <paramref name="otherwise"/>.
+    /// Holds a request until <paramref name="attempt"/> has an answer. If there is none within <see cref="HttpTiming.HoldTimeout"/>, returns the result of
+    /// <paramref name="onTimeout"/>.
     /// </summary>
-    private async Task<HttpAnswer> WhileHeldAsync(Func<HttpAnswer?> attempt, Func<HttpAnswer> otherwise, CancellationToken cancellationToken)
+    private async Task<HttpAnswer> HoldRequestAsync(Func<HttpAnswer?> attempt, Func<HttpAnswer> onTimeout, CancellationToken cancellationToken)
     {
-        using var hold = new CancellationTokenSource(HttpTiming.Hold, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(hold.Token, cancellationToken);
+        using var hold = new CancellationTokenSource(HttpTiming.HoldTimeout, _time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(hold.Token, cancellationToken);
         try
         {
-            return await WhenAsync(() => _end is null ? attempt() : HttpAnswer.NoSession, either.Token).ConfigureAwait(false);
+            return await WaitForResultAsync(() => _endReason is null ? attempt() : HttpAnswer.NoSession, linked.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
             lock (_gate)
             {
-                return otherwise();
+                return onTimeout();
             }
         }
     }
 
     /// <summary>Calls <paramref name="attempt"/> under the lock, and again after each change, until it has a result.</summary>
-    private async Task<T> WhenAsync<T>(Func<T?> attempt, CancellationToken cancellationToken)
+    private async Task<T> WaitForResultAsync<T>(Func<T?> attempt, CancellationToken cancellationToken)
         where T : struct
     {
         while (true)
@@ -266,7 +266,7 @@ internal sealed class HttpSession : IByteLink
                     return result;
                 }
 
-                change = _change.Task;
+                change = _stateChanged.Task;
             }
 
             await change.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -277,7 +277,7 @@ internal sealed class HttpSession : IByteLink
     {
         lock (_gate)
         {
-            _end ??= reason;
+            _endReason ??= reason;
             Signal();
         }
     }
@@ -285,18 +285,18 @@ internal sealed class HttpSession : IByteLink
     /// <summary>Wakes the tasks that wait for a change. The caller holds the lock.</summary>
     private void Signal()
     {
-        var change = _change;
-        _change = NewChange();
+        var change = _stateChanged;
+        _stateChanged = CreateSignal();
         change.SetResult();
     }
 
     private void ThrowIfEnded()
     {
-        if (_end is not null)
+        if (_endReason is not null)
         {
-            throw new IOException(_end.Message, _end);
+            throw new IOException(_endReason.Message, _endReason);
         }
     }
 
-    private static TaskCompletionSource NewChange() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -16,7 +16,7 @@ namespace Gossip.Transport;
 /// <param name="time">The clock for all timeouts.</param>
 internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> accept, TimeProvider time)
 {
-    private static readonly HttpAnswer Malformed = HttpAnswer.Refuse(HttpStatusCode.BadRequest, "The request does not come from a gossip node, or comes from a newer version.");
+    private static readonly HttpAnswer Malformed = HttpAnswer.Error(HttpStatusCode.BadRequest, "The request does not come from a gossip node, or comes from a newer version.");
 
     private readonly ConcurrentDictionary<Bits128, HttpSession> _sessions = new();
 
@@ -27,12 +27,12 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
     {
         HttpSegment request;
         HttpSession? session;
-        using (var slow = new CancellationTokenSource(HttpTiming.Hold, time))
-        using (var either = CancellationTokenSource.CreateLinkedTokenSource(slow.Token, cancellationToken))
+        using (var timeout = new CancellationTokenSource(HttpTiming.HoldTimeout, time))
+        using (var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken))
         {
             try
             {
-                if (await ReadAsync(body, HttpSegment.HeadSize, either.Token).ConfigureAwait(false) is not { } head || !HttpSegment.TryReadHead(head, out request, out var length))
+                if (await ReadAsync(body, HttpSegment.HeaderSize, linked.Token).ConfigureAwait(false) is not { } header || !HttpSegment.TryReadHeader(header, out request, out var length))
                 {
                     return Malformed;
                 }
@@ -42,7 +42,7 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
                     return request.Kind == HttpSegmentKind.Open ? Open(source) : HttpAnswer.NoSession;
                 }
 
-                if (await ReadAsync(body, length, either.Token).ConfigureAwait(false) is not { } payload)
+                if (await ReadAsync(body, length, linked.Token).ConfigureAwait(false) is not { } payload)
                 {
                     return Malformed;
                 }
@@ -51,7 +51,7 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
             }
             catch (OperationCanceledException)
             {
-                return HttpAnswer.Refuse(HttpStatusCode.RequestTimeout, $"The request body did not arrive in full within {HttpTiming.Hold}.");
+                return HttpAnswer.Error(HttpStatusCode.RequestTimeout, $"The request body did not arrive in full within {HttpTiming.HoldTimeout}.");
             }
         }
 
@@ -62,7 +62,7 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
     {
         if (!hasRoom())
         {
-            return HttpAnswer.Refuse(HttpStatusCode.ServiceUnavailable, HttpAnswer.NoRoom);
+            return HttpAnswer.Error(HttpStatusCode.ServiceUnavailable, HttpAnswer.NoRoomMessage);
         }
 
         Span<byte> id = stackalloc byte[16];
@@ -70,7 +70,7 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
         var session = new HttpSession(Bits128.Read(id), source, time);
         _sessions[session.Id] = session;
         _ = RunAsync(session);
-        return HttpAnswer.With(new HttpSegment(HttpSegmentKind.Open, session.Id));
+        return HttpAnswer.Ok(new HttpSegment(HttpSegmentKind.Open, session.Id));
     }
 
     private async Task RunAsync(HttpSession session)
@@ -103,9 +103,9 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
             return null;
         }
 
-        var wanted = read.Buffer.Slice(0, count);
-        var bytes = wanted.ToArray();
-        body.AdvanceTo(wanted.End);
+        var slice = read.Buffer.Slice(0, count);
+        var bytes = slice.ToArray();
+        body.AdvanceTo(slice.End);
         return bytes;
     }
 }

@@ -11,19 +11,19 @@ internal sealed class ReceiveSequence
 
     public bool IsEnded { get; private set; }
 
-    private long Bytes => IsEnded ? Next - 1 : Next;
+    private long ByteCount => IsEnded ? Next - 1 : Next;
 
     /// <summary>Adds a segment.</summary>
     /// <param name="offset">The offset of its first byte.</param>
     /// <param name="count">The number of its bytes.</param>
     /// <param name="isLast">Whether these are the sender's last bytes.</param>
-    /// <param name="known">The number of its leading bytes that are duplicates, because an earlier segment delivered them.</param>
+    /// <param name="duplicateCount">The number of its leading bytes that are duplicates, because an earlier segment delivered them.</param>
     /// <returns>False if the segment leaves a gap or conflicts with the end of the stream. In that case the state is unchanged.</returns>
-    public bool TryTake(long offset, int count, bool isLast, out int known)
+    public bool TryAdd(long offset, int count, bool isLast, out int duplicateCount)
     {
         var end = offset + count;
-        known = (int)Math.Clamp(Bytes - offset, 0, count);
-        if (offset < 0 || offset > Bytes || (IsEnded && end > Bytes) || (isLast && end < Bytes))
+        duplicateCount = (int)Math.Clamp(ByteCount - offset, 0, count);
+        if (offset < 0 || offset > ByteCount || (IsEnded && end > ByteCount) || (isLast && end < ByteCount))
         {
             return false;
         }

@@ -21,7 +21,7 @@ internal sealed class SendSequence
     public int Unacknowledged => (int)(Next - Acknowledged) - (IsEnded && !IsAcknowledged ? 1 : 0);
 
     /// <summary>Adds bytes to send.</summary>
-    public void Offer(int count)
+    public void Add(int count)
     {
         if (IsEnded)
         {

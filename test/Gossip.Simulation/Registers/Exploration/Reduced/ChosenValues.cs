@@ -14,9 +14,9 @@ internal sealed class ChosenValues
     /// <summary>Adds a value and its predecessor.</summary>
     public void Add(RegisterValue value, Position? before)
     {
-        if (_values.TryAdd(value.Position, value) && value.Next is not null)
+        if (_values.TryAdd(value.Position, value) && value.NextConfiguration is not null)
         {
-            Add(value.Open(), value.Position);
+            Add(value.OpenNextEpoch(), value.Position);
         }
 
         if (before is { } from && from != value.Position)
@@ -93,7 +93,7 @@ internal sealed record ChosenSoFar(RegisterValue Latest, ImmutableArray<OpenVote
                 throw new ViolationException(ExploredWorld.Rule, $"{Describe(Latest)} and {Describe(value)} were both chosen");
             }
 
-            latest = value.Next is null ? value : value.Open();
+            latest = value.NextConfiguration is null ? value : value.OpenNextEpoch();
         }
 
         return new ChosenSoFar(latest, forgets ? open.RemoveAll(other => values.IsIn(other.Value, latest)) : open);

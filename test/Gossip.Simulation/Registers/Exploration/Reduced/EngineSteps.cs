@@ -91,15 +91,15 @@ internal sealed class EngineSteps
             var acceptor = new ExploredAcceptor(_plant, name);
             if (seats.Contains(name))
             {
-                acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.Id(default), To = name });
+                acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = name });
             }
 
             return Acceptors.Add(acceptor);
         }).ToArray();
         var proposers = Enumerable.Range(0, _bounds.Proposers).Select(i =>
-            Act(i, new ExploredProposer(new NodeInstance(new NodeId((ulong)i + 1), 1)), proposer => proposer.Follow(0, opening.Id(default), opening.Configuration, opening))).ToArray();
+            Act(i, new ExploredProposer(new NodeInstance(new NodeId((ulong)i + 1), 1)), proposer => proposer.Follow(0, opening.GetRegisterId(default), opening.Configuration, opening))).ToArray();
         Probes = [.. Enumerable.Range(0, _bounds.Proposers).Select(p => (int[])[.. seats.Select((seat, a) =>
-            Requests.Add(new SentRequest(p, a, new Query(Position.Nowhere, WantsDelta: false) { Register = opening.Id(default), To = seat }, Belonging.Past)))])];
+            Requests.Add(new SentRequest(p, a, new Query(Position.None, WantsDelta: false) { Register = opening.GetRegisterId(default), To = seat }, Belonging.Past)))])];
         return (acceptors, proposers, Chosen.Add(new ChosenSoFar(opening, [])));
     }
 
@@ -326,11 +326,11 @@ internal sealed class EngineSteps
 
     /// <summary>Reduces a request to what distinguishes it from others. A value is replaced by its position.</summary>
     private AcceptorRequest Told(AcceptorRequest request) =>
-        IgnoresEncodings && request is Accept accept ? accept with { Delta = new ValueDelta(Position.Nowhere, [], null, accept.Delta.After) } : request;
+        IgnoresEncodings && request is Accept accept ? accept with { Delta = new ValueDelta(Position.None, [], null, accept.Delta.After) } : request;
 
     /// <summary>Removes the tag, and the value that the proposer knows. Acceptors then reply with whole values instead of differences.</summary>
     private AcceptorRequest Plain(AcceptorRequest request) =>
-        (IgnoresEncodings && request is Prepare prepare ? prepare with { Known = Position.Nowhere } : request) with { Tag = 0 };
+        (IgnoresEncodings && request is Prepare prepare ? prepare with { Known = Position.None } : request) with { Tag = 0 };
 
     private Acted Act(int index, ExploredProposer before, Action<Proposer> action)
     {
@@ -340,10 +340,10 @@ internal sealed class EngineSteps
         action(engine);
         while (true)
         {
-            if (engine.Waiting == 0 && part.Asked < _bounds.Operations)
+            if (engine.WaitingCount == 0 && part.Asked < _bounds.Operations)
             {
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
-                engine.Submit(0, part.Asked, new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), long.MaxValue, insist: true);
+                engine.Submit(0, part.Asked, new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), long.MaxValue, takeOver: true);
             }
             else if (ProposerFields.Phase(engine) == "Idle" && engine.NextDeadline < long.MaxValue)
             {

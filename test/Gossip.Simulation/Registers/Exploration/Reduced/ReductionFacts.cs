@@ -51,9 +51,9 @@ internal sealed class ProposerFacts
         (IsPreparing, IsAccepting, IsInstalling, IsIdle) = (phase == "Preparing", phase == "Accepting", phase == "Installing", phase == "Idle");
         IsResting = phase is "Idle" or "Leading";
         IsReconfiguring = proposer.IsReconfiguring;
-        IsSealing = IsInstalling || (IsAccepting && ProposerFields.Proposed(proposer)!.Next is not null) || (phase == "Leading" && ProposerFields.Value(proposer)!.Next is not null);
+        IsSealing = IsInstalling || (IsAccepting && ProposerFields.Proposed(proposer)!.NextConfiguration is not null) || (phase == "Leading" && ProposerFields.Value(proposer)!.NextConfiguration is not null);
         IsStaging = IsReconfiguring && !ProposerFields.IsSealDue(proposer);
-        IsDone = IsResting && !IsReconfiguring && part.Asked == operations && proposer.Waiting == 0;
+        IsDone = IsResting && !IsReconfiguring && part.Asked == operations && proposer.WaitingCount == 0;
         Epoch = proposer.Register.Epoch;
         Ballot = ProposerFields.Ballot(proposer);
         var first = ProposerFields.FirstFutureBallot(proposer);
@@ -97,5 +97,5 @@ internal readonly struct AcceptorFacts(ExploredAcceptor part)
 
     public Ballot Promised { get; } = part.Port.Acceptor.PromisedBallot;
 
-    public bool IsSealed { get; } = part.Port.Acceptor.Value?.Next is not null;
+    public bool IsSealed { get; } = part.Port.Acceptor.Value?.NextConfiguration is not null;
 }

@@ -74,7 +74,7 @@ public class InterestTests
         known.Apply(Ann, 3, [new Interest("c", null)]);
         Assert.Equal([new Subscriber(Bob, "g")], Match(known, "a.b"));
         Assert.Equal([new Subscriber(Ann, null)], Match(known, "c"));
-        known.Keep(life => life == Ann);
+        known.RetainOnly(life => life == Ann);
         Assert.Empty(Match(known, "a.b"));
         Assert.Equal(1, known.Count);
         Assert.Equal(0UL, known.VersionOf(Bob));
@@ -102,8 +102,8 @@ public class InterestTests
 
         void Send(ulong after)
         {
-            Assert.True(InterestFormat.TryReadChanges(set.EncodeAfter(after)!.Value.Span, out var version, out var changes));
-            known.Change(Ann, version, changes);
+            Assert.True(InterestFormat.TryReadChanges(set.EncodeChangesSince(after)!.Value.Span, out var version, out var changes));
+            known.ApplyChanges(Ann, version, changes);
         }
     }
 
@@ -117,12 +117,12 @@ public class InterestTests
             set.Add(new Interest($"t.{i}", null));
         }
 
-        Assert.Null(set.EncodeAfter(0));
-        Assert.Null(set.EncodeAfter(set.Version + 1));
-        Assert.Equal(InterestFormat.EncodeVersion(set.Version).ToArray(), set.EncodeAfter(set.Version)!.Value.ToArray());
+        Assert.Null(set.EncodeChangesSince(0));
+        Assert.Null(set.EncodeChangesSince(set.Version + 1));
+        Assert.Equal(InterestFormat.EncodeVersion(set.Version).ToArray(), set.EncodeChangesSince(set.Version)!.Value.ToArray());
         Assert.True(InterestFormat.TryRead(set.Encoded.Span, out var version, out var interests));
         known.Apply(Ann, version, interests);
-        known.Change(Ann, version + 1, [new InterestChange(new Interest("one.more", null), IsWithdrawn: false)]);
+        known.ApplyChanges(Ann, version + 1, [new InterestChange(new Interest("one.more", null), IsWithdrawn: false)]);
         Assert.Equal(version, known.VersionOf(Ann));
         Assert.Empty(Match(known, "one.more"));
     }
@@ -131,12 +131,12 @@ public class InterestTests
     public void Turns_are_remembered_only_for_existing_queue_groups()
     {
         var known = new KnownInterests();
-        Assert.Equal([0, 0], [known.NextTurn("g"), known.NextTurn("g")]);
+        Assert.Equal([0, 0], [known.NextRoundRobinIndex("g"), known.NextRoundRobinIndex("g")]);
         known.Apply(Ann, 1, [new Interest("a", "g")]);
-        Assert.Equal([0, 1, 2], [known.NextTurn("g"), known.NextTurn("g"), known.NextTurn("g")]);
+        Assert.Equal([0, 1, 2], [known.NextRoundRobinIndex("g"), known.NextRoundRobinIndex("g"), known.NextRoundRobinIndex("g")]);
         known.Apply(Ann, 2, []);
         known.Apply(Ann, 3, [new Interest("a", "g")]);
-        Assert.Equal(0, known.NextTurn("g"));
+        Assert.Equal(0, known.NextRoundRobinIndex("g"));
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public class InterestTests
                 Assert.True(interests.Length <= GossipTopics.MaxSubscriptions);
                 foreach (var interest in interests)
                 {
-                    Assert.Null(TopicSyntax.Flaw(interest.Pattern, isPattern: true, out _));
+                    Assert.Null(TopicSyntax.FindError(interest.Pattern, isPattern: true, out _));
                 }
             }
         });
@@ -189,7 +189,7 @@ public class InterestTests
         Assert.True(Publication.TryRead(encoded, Ann.Id, out var read));
         Assert.Equal(("orders.eu", 300, true), (read.Topic, read.Type, read.GroupsOnly));
         Assert.Equal("tea", read.Payload.ReadText());
-        Assert.Equal([new GroupRecipient("g", Ann.Id), new GroupRecipient("i", Ann.Id)], read.Duties);
+        Assert.Equal([new GroupRecipient("g", Ann.Id), new GroupRecipient("i", Ann.Id)], read.GroupRecipients);
         Assert.True(encoded.Span.Overlaps(read.Payload.Encoded.Span)); // no copy
 
         Assert.True(Publication.TryRead(new Publication("t", 300, MessagePayload.Empty, false, []).Encode(), Ann.Id, out read));
@@ -217,8 +217,8 @@ public class InterestTests
             if (Publication.TryRead(input.ToArray(), Ann.Id, out var publication))
             {
                 read++;
-                Assert.Null(TopicSyntax.Flaw(publication.Topic, isPattern: false, out _));
-                foreach (var duty in publication.Duties)
+                Assert.Null(TopicSyntax.FindError(publication.Topic, isPattern: false, out _));
+                foreach (var duty in publication.GroupRecipients)
                 {
                     Assert.True(duty.Node == Ann.Id);
                 }

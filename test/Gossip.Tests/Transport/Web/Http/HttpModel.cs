@@ -61,7 +61,7 @@ internal sealed class HttpModel(byte[] data, Random random)
         count = Math.Min(count, data.Length - _offered);
         if (count > 0)
         {
-            _sent.Offer(count);
+            _sent.Add(count);
             _offered += count;
         }
         else
@@ -79,7 +79,7 @@ internal sealed class HttpModel(byte[] data, Random random)
 
     private void Receive((long Offset, int Count, bool IsLast) request)
     {
-        if (_received.TryTake(request.Offset, request.Count, request.IsLast, out var known))
+        if (_received.TryAdd(request.Offset, request.Count, request.IsLast, out var known))
         {
             Arrived.AddRange(data.AsSpan((int)request.Offset + known, request.Count - known));
         }

@@ -48,5 +48,5 @@ public sealed class HttpSegmentTests
         [Push.ToArray(), new HttpSegment(HttpSegmentKind.Open, 0).ToArray()],
         fixedBound: 0,
         boundPerByte: 0,
-        static input => HttpSegment.TryReadHead(input, out _, out _));
+        static input => HttpSegment.TryReadHeader(input, out _, out _));
 }

@@ -27,7 +27,7 @@ public sealed class SendSequenceTests
     public void Acknowledgement_of_unsent_bytes_is_refused()
     {
         var sent = new SendSequence();
-        sent.Offer(10);
+        sent.Add(10);
         Assert.False(sent.TryAcknowledge(11));
         Assert.False(sent.TryAcknowledge(-1));
         Assert.Equal((0, 10), (sent.Acknowledged, sent.Unacknowledged));
@@ -40,13 +40,13 @@ public sealed class SendSequenceTests
     public void End_of_stream_is_acknowledged_like_a_byte()
     {
         var sent = new SendSequence();
-        sent.Offer(10);
+        sent.Add(10);
         sent.End();
         Assert.True(sent.TryAcknowledge(10));
         Assert.Equal((false, 0), (sent.IsAcknowledged, sent.Unacknowledged));
         Assert.True(sent.TryAcknowledge(11));
         Assert.True(sent.IsAcknowledged);
-        Assert.Throws<InvalidOperationException>(() => sent.Offer(1));
+        Assert.Throws<InvalidOperationException>(() => sent.Add(1));
     }
 
     [Theory]
@@ -56,8 +56,8 @@ public sealed class SendSequenceTests
     public void Invalid_segment_leaves_the_receiver_unchanged(long offset, int count, bool isLast)
     {
         var received = new ReceiveSequence();
-        Assert.True(received.TryTake(0, 10, isLast: false, out _));
-        Assert.False(received.TryTake(offset, count, isLast, out _));
+        Assert.True(received.TryAdd(0, 10, isLast: false, out _));
+        Assert.False(received.TryAdd(offset, count, isLast, out _));
         Assert.Equal((10, false), (received.Next, received.IsEnded));
     }
 
@@ -71,8 +71,8 @@ public sealed class SendSequenceTests
     public void Receiver_refuses_new_bytes_after_the_end(long offset, int count, bool isLast, bool isTaken)
     {
         var received = new ReceiveSequence();
-        Assert.True(received.TryTake(0, 10, isLast: true, out _));
-        Assert.Equal(isTaken, received.TryTake(offset, count, isLast, out var known));
+        Assert.True(received.TryAdd(0, 10, isLast: true, out _));
+        Assert.Equal(isTaken, received.TryAdd(offset, count, isLast, out var known));
         Assert.Equal((11, true), (received.Next, received.IsEnded));
         Assert.True(!isTaken || known == count);
     }

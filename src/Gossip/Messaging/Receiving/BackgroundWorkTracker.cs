@@ -3,7 +3,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Counts background work that a stopping node must wait for: answers and frames that are being sent, and datagrams queued for inline handlers. Thread-safe.
 /// </summary>
-internal sealed class AnswersUnderWay
+internal sealed class BackgroundWorkTracker
 {
     private readonly Lock _gate = new();
     private int _count;

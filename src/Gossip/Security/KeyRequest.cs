@@ -15,22 +15,22 @@ internal enum KeyAction
 /// <param name="Action">The requested change.</param>
 /// <param name="Fingerprint">The fingerprint of the key to add, use or remove. Zero in a request to list the keys.</param>
 /// <param name="Key">The key to install; null for all other actions.</param>
-internal readonly record struct KeyOrder(KeyAction Action, Bits128 Fingerprint, RingKey? Key = null)
+internal readonly record struct KeyRequest(KeyAction Action, Bits128 Fingerprint, RingKey? Key = null)
 {
     private const int ActionField = 1;
     private const int FingerprintField = 2;
     private const int CipherField = 3;
     private const int KeyField = 4;
 
-    public byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, KeyOrder order) =>
+    public byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, KeyRequest request) =>
     {
-        writer.Number(ActionField, (int)order.Action);
-        if (order.Action != KeyAction.List)
+        writer.Number(ActionField, (int)request.Action);
+        if (request.Action != KeyAction.List)
         {
-            WriteFingerprint(ref writer, FingerprintField, order.Fingerprint);
+            WriteFingerprint(ref writer, FingerprintField, request.Fingerprint);
         }
 
-        if (order.Key is { } key)
+        if (request.Key is { } key)
         {
             writer.Number(CipherField, (int)key.Cipher);
             writer.Bytes(KeyField, key.Bytes);
@@ -39,9 +39,9 @@ internal readonly record struct KeyOrder(KeyAction Action, Bits128 Fingerprint, 
 
     /// <summary>Reads a request from untrusted bytes. Returns false if they are malformed, or contain an action that this version does not know.</summary>
     /// <param name="source">The bytes.</param>
-    /// <param name="order">The request that was read.</param>
-    /// <param name="obstacle">The reason why this node cannot execute the request, to be sent in the reply. Null if there is no such reason.</param>
-    public static bool TryRead(ReadOnlySpan<byte> source, out KeyOrder order, out string? obstacle)
+    /// <param name="request">The request that was read.</param>
+    /// <param name="problem">The reason why this node cannot execute the request, to be sent in the reply. Null if there is no such reason.</param>
+    public static bool TryRead(ReadOnlySpan<byte> source, out KeyRequest request, out string? problem)
     {
         int action = 0, cipher = 0;
         ReadOnlySpan<byte> bytes = default, fingerprint = default;
@@ -65,22 +65,22 @@ internal readonly record struct KeyOrder(KeyAction Action, Bits128 Fingerprint, 
             }
         }
 
-        (order, obstacle) = (default, null);
+        (request, problem) = (default, null);
         if (reader.Malformed || (KeyAction)action is < KeyAction.List or > KeyAction.Remove
             || fingerprint.Length != ((KeyAction)action == KeyAction.List ? 0 : RingKey.FingerprintSize)
-            || ((KeyAction)action == KeyAction.Install) != RingKey.IsSize(bytes.Length))
+            || ((KeyAction)action == KeyAction.Install) != RingKey.IsValidSize(bytes.Length))
         {
             return false;
         }
 
-        order = new KeyOrder((KeyAction)action, fingerprint.IsEmpty ? default : Bits128.Read(fingerprint));
-        if (order.Action == KeyAction.Install)
+        request = new KeyRequest((KeyAction)action, fingerprint.IsEmpty ? default : Bits128.Read(fingerprint));
+        if (request.Action == KeyAction.Install)
         {
-            obstacle = SealCipher.FindProblem((GossipCipher)cipher);
-            order = obstacle is null ? order with { Key = new RingKey(bytes, (GossipCipher)cipher) } : order;
+            problem = SealCipher.FindProblem((GossipCipher)cipher);
+            request = problem is null ? request with { Key = new RingKey(bytes, (GossipCipher)cipher) } : request;
         }
 
-        return order.Key is null || order.Key.Fingerprint == order.Fingerprint;
+        return request.Key is null || request.Key.Fingerprint == request.Fingerprint;
     }
 
     public static void WriteFingerprint(ref WireWriter writer, int field, Bits128 fingerprint)

@@ -1,7 +1,7 @@
 namespace Gossip.Tool;
 
 /// <summary>Selects and formats members for output.</summary>
-internal static class Names
+internal static class MemberHelpers
 {
     /// <summary>Gets the members in a node's view. A client appears in its own view but is not a member, so it is left out.</summary>
     public static IEnumerable<ClusterMember> Members(GossipNode node) => node.View.Members.Where(member => !member.IsLocal || IsMember(node));

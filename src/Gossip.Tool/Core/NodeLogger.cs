@@ -7,7 +7,7 @@ namespace Gossip.Tool;
 /// <summary>
 /// A logger that keeps the node's recent warnings and errors, to explain a failure later. With <c>--verbose</c>, it also prints the whole log.
 /// </summary>
-internal sealed class Diary(TextWriter? shown) : ILoggerProvider, ILogger
+internal sealed class NodeLogger(TextWriter? verboseOutput) : ILoggerProvider, ILogger
 {
     private const int MaxProblems = 32;
 
@@ -21,7 +21,7 @@ internal sealed class Diary(TextWriter? shown) : ILoggerProvider, ILogger
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= (shown is null ? LogLevel.Warning : LogLevel.Debug);
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= (verboseOutput is null ? LogLevel.Warning : LogLevel.Debug);
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
@@ -40,7 +40,7 @@ internal sealed class Diary(TextWriter? shown) : ILoggerProvider, ILogger
             }
         }
 
-        shown?.WriteLine($"{logLevel}: {text}");
+        verboseOutput?.WriteLine($"{logLevel}: {text}");
     }
 
     public void Dispose()

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Reads the address of a silo from the metadata of its node.</summary>
-internal static class SiloTags
+internal static class SiloAddressMetadata
 {
     /// <summary>The metadata key of the silo's address.</summary>
     public const string SiloKey = "orleans.silo";
