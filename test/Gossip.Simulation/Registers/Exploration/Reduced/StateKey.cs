@@ -40,9 +40,10 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     /// Fields of a proposer that influence no message and no answer in an exploration. Tags are only compared, and <see cref="Belonging"/> replaces
     /// them. The known coordinator matters only to clients that do not insist. Sessions and pauses end after times that do not pass here.
     /// </summary>
-    private static readonly HashSet<string> DeadInProposers = ["_tag", "_lastTag", "_stageTag", "_now", "_leader", "_rival", "_leaderHeardAt", "_notBefore", "_backoff", "_sessions"];
+    private static readonly HashSet<string> DeadInProposers =
+        ExistingFields("_tag", "_lastTag", "_stageTag", "_now", "_leader", "_rival", "_leaderSeenAt", "_notBefore", "_backoff", "_sessions");
 
-    private static readonly HashSet<string> Clocks = ["_resendAt", "_stageDeadline"];
+    private static readonly HashSet<string> Clocks = ExistingFields("_resendAt", "_stageDeadline");
 
     public required bool HasTimeouts { get; init; }
 
@@ -75,6 +76,8 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     });
 
     public static FieldInfo FieldOf(Type type, string name) => Array.Find(FieldsOf(type), field => field.Name == name) ?? throw new MissingFieldException(type.Name, name);
+
+    private static HashSet<string> ExistingFields(params string[] names) => [.. names.Select(name => FieldOf(typeof(Proposer), name).Name)];
 
     private static void Word(ArrayBufferWriter<byte> to, ulong word)
     {
@@ -146,7 +149,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
             case RegisterValue value:
                 Write(to, value.Position, renaming);
                 Write(to, value.Configuration, renaming);
-                Write(to, value.Next, renaming);
+                Write(to, value.NextConfiguration, renaming);
                 Bytes(to, value.State.Save().Span);
                 return;
             case Configuration configuration: // renamings keep the voters of each epoch
