@@ -41,6 +41,21 @@ public sealed class BroadcastsTests
     }
 
     [Fact]
+    public void Broadcast_of_any_size_near_the_datagram_limit_is_sent_or_offered()
+    {
+        for (var excess = 0; excess <= 80; excess++)
+        {
+            var a = EngineHarness.Started('a', "bc");
+            var payload = new byte[a.Engine.MaxBroadcastPayload + excess];
+            a.Do((engine, now) => Assert.Equal(BroadcastOutcome.Accepted, engine.TryBroadcast(now, payload)));
+            a.Advance(a.Options.Timing.GossipInterval);
+
+            var kinds = a.Take().SelectMany(static packet => TestPacket.Messages(packet.Bytes)).Select(static message => message.Kind);
+            Assert.True(kinds.Any(static kind => kind is MessageKind.Broadcast or MessageKind.BroadcastOffer), $"{payload.Length} bytes were not sent");
+        }
+    }
+
+    [Fact]
     public void Largest_broadcast_is_sent_despite_constant_system_rumours()
     {
         const int rounds = 20;

@@ -34,6 +34,9 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     /// <summary>The bytes reserved for the fields around a payload: origin, generation, sequence number, field keys and lengths.</summary>
     private const int Overhead = 64;
 
+    /// <summary>The bytes reserved for the field key and the length that precede a broadcast in a datagram.</summary>
+    private const int RumourFraming = 5;
+
     /// <summary>The bytes reserved for an encoded offer.</summary>
     private const int OfferSize = 48;
 
@@ -154,7 +157,8 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
 
     private int MaxBodySize => window.IsEnabled ? BroadcastLimits.MaxBody : MaxPayload + Overhead;
 
-    private bool FitsRumour(int bodyLength) => bodyLength <= MaxPayload + Overhead;
+    /// <summary>Whether a broadcast fits an empty datagram. A rumour that does not fit would stay queued forever, and block later ones.</summary>
+    private bool FitsRumour(int bodyLength) => PacketHeader.Size + RumourFraming + bodyLength <= context.Options.MaxDatagramSize;
 
     private void CountArrival(WantedBroadcast? wanted, bool isRumour)
     {
