@@ -165,7 +165,7 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
     {
         try
         {
-            while (true)
+            for (var hasProxies = true; hasProxies;)
             {
                 await Task.Delay(ExpiryCheckPeriod, host.TimeProvider, stopped).ConfigureAwait(false);
                 lock (_gate)
@@ -176,20 +176,10 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
                         _proxies.Remove(client);
                     }
 
-                    if (_proxies.Count == 0)
-                    {
-                        _isExpiryCheckRunning = false;
-                    }
+                    _isExpiryCheckRunning = hasProxies = _proxies.Count > 0;
                 }
 
                 await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
-                lock (_gate)
-                {
-                    if (!_isExpiryCheckRunning)
-                    {
-                        return;
-                    }
-                }
             }
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)

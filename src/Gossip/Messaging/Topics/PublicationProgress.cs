@@ -102,6 +102,18 @@ internal sealed class PublicationProgress(PublicationPlan plan)
         }
     }
 
+    /// <summary>Records a timeout for all recipients of messages that were not sent. Without it, the result would say that there are no subscribers.</summary>
+    public void ReportUnsent(IReadOnlyList<PublicationMessage> messages, string error)
+    {
+        foreach (var message in messages)
+        {
+            foreach (var node in message.Nodes)
+            {
+                Report(message, node, SendOutcome.TimedOut, error);
+            }
+        }
+    }
+
     private List<PublicationMessage> CreateRetryMessages(List<GroupRecipient> groupRecipients, SortedDictionary<NodeId, NodeInstance> chosenNodes)
     {
         List<PublicationMessage> messages = [];

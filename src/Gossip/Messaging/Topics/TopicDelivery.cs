@@ -131,6 +131,12 @@ internal sealed class TopicDelivery(
         // Middleware may call the handler several times. Only the first call has a reserved slot, so each later call reserves its own.
         ValueTask<MessagePayload> InvokeConsumerAsync(MessageContext message, CancellationToken token)
         {
+            if (hasReservedSlot && message.Size != context.Size)
+            {
+                subscription.Consumer.Release(context.Size); // middleware replaced the payload, so the slot has the wrong size
+                hasReservedSlot = false;
+            }
+
             if (!hasReservedSlot && !subscription.Consumer.TryReserve(message.Size))
             {
                 throw new AnswerException(Answer.Refused(TopicInbox.FullReason));

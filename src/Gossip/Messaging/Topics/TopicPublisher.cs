@@ -20,11 +20,16 @@ internal sealed class TopicPublisher(
         await tracker.CatchUpAsync(options.Timeout / 2, cancellationToken).ConfigureAwait(false);
         var progress = new PublicationProgress(CreatePlan(topic));
         counters.CountPublished();
-        while (progress.Next() is { Count: > 0 } messages)
+        for (var isFirstRound = true; progress.Next() is { Count: > 0 } messages; isFirstRound = false)
         {
             var remaining = options.Timeout - host.TimeProvider.GetElapsedTime(started);
             if (remaining <= TimeSpan.Zero)
             {
+                if (isFirstRound)
+                {
+                    progress.ReportUnsent(messages, $"the timeout of {options.Timeout} expired before the publication was sent");
+                }
+
                 break;
             }
 

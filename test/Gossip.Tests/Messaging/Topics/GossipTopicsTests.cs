@@ -41,6 +41,45 @@ public class GossipTopicsTests
     }
 
     [Fact]
+    public async Task Publication_that_times_out_before_it_is_sent_reports_its_subscribers()
+    {
+        await using var cluster = await LocalCluster.StartAsync(2);
+        var (a, b) = (cluster.Nodes.First(), cluster.Nodes.Last());
+        await b.Topics.SubscribeAsync("t", (_, _) => default, cancellationToken: Token);
+
+        var result = await a.Topics.PublishAsync("t", Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromTicks(1) }, Token);
+
+        Assert.Equal(SendOutcome.TimedOut, Assert.Single(result.Targets).Outcome);
+    }
+
+    [Fact]
+    public async Task Inbox_does_not_fill_up_when_middleware_shrinks_payloads()
+    {
+        const int size = 2_100_000;
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAsync(static options => options.Messaging.HandlerBytes = 2 * size);
+        using var middleware = node.Messages.Use(static (context, next, token) => next(WithoutPayload(context), token));
+        await using var inbox = await node.Topics.OpenInboxAsync("t", cancellationToken: Token);
+
+        for (var i = 0; i < 4; i++)
+        {
+            Assert.True((await node.Topics.PublishAsync("t", Type, MessagePayload.FromBytes(new byte[size]), cancellationToken: Token)).Succeeded);
+        }
+
+        static MessageContext WithoutPayload(MessageContext context) => new()
+        {
+            Sender = context.Sender,
+            Type = context.Type,
+            Verb = context.Verb,
+            Id = context.Id,
+            Created = context.Created,
+            Delivery = context.Delivery,
+            Headers = context.Headers,
+            Payload = MessagePayload.Empty,
+        };
+    }
+
+    [Fact]
     public async Task Handler_sees_the_topic_type_headers_and_sender_as_published()
     {
         await using var cluster = await LocalCluster.StartAsync(2);
