@@ -54,11 +54,11 @@ public sealed partial class GossipStream
         }
     }
 
-    internal void OnConsumed(long count)
+    internal void OnConsumed(long count, bool needsMore)
     {
         lock (_link.Gate)
         {
-            _state.Consume(count);
+            _state.Consume(count, needsMore);
             _link.Schedule(this);
         }
     }

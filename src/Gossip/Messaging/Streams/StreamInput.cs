@@ -3,10 +3,7 @@ using System.IO.Pipelines;
 
 namespace Gossip.Messaging;
 
-/// <summary>
-/// The reader of a stream's input. It reports consumed bytes to the stream, which grants flow-control credit for them once they add up to half the
-/// receive window.
-/// </summary>
+/// <summary>The reader of a stream's input. It reports consumed bytes to the stream, which grants flow-control credit for them.</summary>
 internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeReader
 {
     private ReadOnlySequence<byte> _lastBuffer;
@@ -29,9 +26,10 @@ internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeRe
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         var count = _lastBuffer.Slice(_lastBuffer.Start, consumed).Length;
+        var needsMore = count < _lastBuffer.Length && _lastBuffer.Slice(examined).IsEmpty;
         _lastBuffer = default;
         pipe.AdvanceTo(consumed, examined);
-        stream.OnConsumed(count);
+        stream.OnConsumed(count, needsMore);
     }
 
     public override void CancelPendingRead() => pipe.CancelPendingRead();

@@ -50,6 +50,7 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     private bool _hasReceivedStop;
     private bool _hasReceivedEnd;
     private bool _isReaderStopped;
+    private bool _readerNeedsMore;
     private bool _isStopPending;
     private bool _isClosed;
     private StreamEnd? _endReason;
@@ -72,7 +73,13 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     /// <summary>Whether the next frame is an answer, a reset, a stop or credit. Such frames are small, and the other side waits for them.</summary>
     public bool IsUrgent => !_isClosed && (_isAnswerPending || _resetReason is not null || _isStopPending || IsCreditDue);
 
-    private bool IsCreditDue => !_hasReceivedEnd && !_isReaderStopped && _consumed + window - _receiveLimit >= Math.Max(1, window / CreditThresholdDivisor);
+    private bool IsCreditDue => !_hasReceivedEnd && !_isReaderStopped && _consumed + window - _receiveLimit >= CreditThreshold;
+
+    /// <summary>
+    /// The smallest credit that is worth a frame. If the reader waits for more bytes and the sender has used up its credit, any credit is sent, because both
+    /// sides would otherwise wait forever.
+    /// </summary>
+    private int CreditThreshold => _readerNeedsMore && _received == _receiveLimit ? 1 : Math.Max(1, window / CreditThresholdDivisor);
 
     /// <summary>Gets the next frame to send.</summary>
     /// <param name="available">The number of bytes waiting to be sent.</param>
@@ -200,7 +207,9 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     public void OnStop() => _hasReceivedStop = true;
 
     /// <summary>Records that the reader has consumed bytes.</summary>
-    public void Consume(long count) => _consumed = Math.Min(_consumed + count, _received);
+    /// <param name="count">The number of bytes.</param>
+    /// <param name="needsMore">Whether the reader has examined the remaining bytes, and cannot consume them until more arrive.</param>
+    public void Consume(long count, bool needsMore = false) => (_consumed, _readerNeedsMore) = (Math.Min(_consumed + count, _received), needsMore);
 
     /// <summary>Records that the reader has stopped.</summary>
     public void StopReading(in StreamEnd? reason)

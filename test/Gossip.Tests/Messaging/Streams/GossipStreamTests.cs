@@ -39,6 +39,22 @@ public sealed class GossipStreamTests
     }
 
     [Fact]
+    public async Task Reader_that_waits_for_a_whole_record_gets_up_to_a_window_of_bytes()
+    {
+        var window = new StreamingOptions().Window;
+        await using var cluster = await LocalCluster.StartAsync(2, GossipProfile.Lan);
+        var (a, b) = cluster.Pair();
+        using var sender = b.Streams.Handle(Type, async (stream, token) => await stream.Output.WriteAsync(new byte[Small + window], token));
+        await using var stream = await a.OpenAsync(b, Type);
+
+        var header = await stream.Input.ReadAtLeastAsync(Small, Token);
+        stream.Input.AdvanceTo(header.Buffer.GetPosition(Small));
+        var record = await stream.Input.ReadAtLeastAsync(window, Token).AsTask().InTime();
+
+        Assert.Equal(window, record.Buffer.Length);
+    }
+
+    [Fact]
     public async Task Each_direction_of_a_stream_ends_independently()
     {
         await using var cluster = await LocalCluster.StartAsync(2, GossipProfile.Lan);
