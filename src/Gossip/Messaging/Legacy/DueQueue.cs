@@ -142,9 +142,6 @@ internal sealed class DueQueue(TimeProvider timeProvider, TimeSpan commonInterva
     private void Arm(TimeSpan due)
     {
         _timerDueAt = due;
-        var delay = due - Now;
-
-        // Timers truncate to whole milliseconds. Without rounding up, they would fire too early, again and again.
-        _timer.Change(delay > TimeSpan.Zero ? TimeSpan.FromMilliseconds(Math.Ceiling(delay.TotalMilliseconds)) : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        _timer.FireAfter(due - Now);
     }
 }

@@ -98,7 +98,9 @@ internal sealed class BestEffortSender(
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Answer(SendOutcome.TimedOut, $"the broadcast queue (512 messages that are still spreading) was full for {options.Timeout}");
+            return new Answer(
+                SendOutcome.TimedOut,
+                wait.HasTimedOut ? $"the broadcast queue (512 messages that are still spreading) was full for {options.Timeout}" : Refusal.Stopping);
         }
     }
 
@@ -190,7 +192,7 @@ internal sealed class BestEffortSender(
         {
             return wait.IsDropped
                 ? new TargetResult(recipient.Instance, SendOutcome.Refused, Refusal.Dropped)
-                : new TargetResult(recipient.Instance, SendOutcome.TimedOut, $"{Refusal.QueueFull}, and stayed full for {options.Timeout}");
+                : new TargetResult(recipient.Instance, SendOutcome.TimedOut, wait.HasTimedOut ? $"{Refusal.QueueFull}, and stayed full for {options.Timeout}" : Refusal.Stopping);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

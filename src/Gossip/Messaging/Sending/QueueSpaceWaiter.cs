@@ -21,6 +21,9 @@ internal sealed class QueueSpaceWaiter(TimeProvider time, int capacity, Cancella
         /// <summary>Whether the message was dropped for a newer one.</summary>
         public bool IsDropped => entry?.Dropped.IsCancellationRequested == true;
 
+        /// <summary>Whether the timeout has expired.</summary>
+        public bool HasTimedOut => timer.IsCancellationRequested;
+
         public void Dispose()
         {
             entry?.Dispose();
