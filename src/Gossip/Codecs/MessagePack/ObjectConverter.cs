@@ -11,6 +11,7 @@ namespace Gossip.Codecs;
 /// </summary>
 internal sealed class ObjectConverter : MessagePackConverter
 {
+    private readonly JsonTypeInfo _info;
     private readonly ObjectProperty[] _serializedProperties;
     private readonly ObjectProperty[] _deserializedProperties;
     private readonly bool _writesAllProperties; // whether every object is written with all properties
@@ -28,7 +29,7 @@ internal sealed class ObjectConverter : MessagePackConverter
     /// </param>
     public ObjectConverter(JsonTypeInfo info, MessagePackContracts contracts, (string Key, object Name)? discriminator = null)
     {
-        Type = info.Type;
+        (Type, _info) = (info.Type, info);
         if (discriminator is { } pair)
         {
             _encodedDiscriminator = EncodeDiscriminator(pair.Key, pair.Name);
@@ -58,6 +59,7 @@ internal sealed class ObjectConverter : MessagePackConverter
     internal override void WriteObject(ref MessagePackWriter writer, object value)
     {
         PayloadContracts.ThrowIfDerived(Type, value);
+        _info.OnSerializing?.Invoke(value);
         writer.Enter();
         if (_writesAllProperties)
         {
@@ -73,6 +75,7 @@ internal sealed class ObjectConverter : MessagePackConverter
         }
 
         writer.Leave();
+        _info.OnSerialized?.Invoke(value);
     }
 
     internal override object ReadObject(ref MessagePackReader reader)
@@ -82,6 +85,7 @@ internal sealed class ObjectConverter : MessagePackConverter
             : _constructor is not null ? ReadWithConstructor(_constructor, ref reader)
             : throw MessagePackContracts.Unsupported(Type, "its contract has no constructor");
         reader.Leave();
+        _info.OnDeserialized?.Invoke(instance);
         return instance;
     }
 
@@ -140,6 +144,7 @@ internal sealed class ObjectConverter : MessagePackConverter
 
     private object ReadInto(object instance, ref MessagePackReader reader)
     {
+        _info.OnDeserializing?.Invoke(instance);
         var next = 0;
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
@@ -178,6 +183,7 @@ internal sealed class ObjectConverter : MessagePackConverter
         }
 
         var instance = constructor.Invoke(arguments.AsSpan());
+        _info.OnDeserializing?.Invoke(instance);
         foreach (var (property, value) in deferredValues ?? [])
         {
             property.Set(instance, value);

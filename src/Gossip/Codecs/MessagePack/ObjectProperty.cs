@@ -42,6 +42,11 @@ internal sealed class ObjectProperty
         {
             _set = field.SetValue;
         }
+
+        if (!CanDeserialize && info.ObjectCreationHandling == JsonObjectCreationHandling.Populate)
+        {
+            throw MessagePackContracts.Unsupported(info.DeclaringType, $"only the JSON codec populates a property in place. Add a setter to {name}");
+        }
     }
 
     public byte[] Name { get; }
