@@ -183,7 +183,7 @@ internal sealed partial class AgreementEngine
             }
         }
 
-        if (_voterSelection.Choose(now, configuration, Lineage, _peers, _bootstrap.PreferredVoters, _proposer.Responses) is not { } voters)
+        if (_voterSelection.Choose(now, configuration, Notice, _peers, _bootstrap.PreferredVoters, _proposer.Responses) is not { } voters)
         {
             _proposer.CancelReconfiguration();
             if (LacksCoordinator(now))

@@ -23,7 +23,12 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
     /// <summary>Chooses the next voters. Returns null if the current voters should stay, or if there is no better choice at present.</summary>
     public ImmutableArray<AcceptorId>? Choose(
-        long now, Configuration configuration, Lineage lineage, IReadOnlyDictionary<NodeId, AgreementPeer> peers, BootstrapList? bootstrapNodes, AcceptorResponses responses)
+        long now,
+        Configuration configuration,
+        AgreementNotice ownNotice,
+        IReadOnlyDictionary<NodeId, AgreementPeer> peers,
+        BootstrapList? bootstrapNodes,
+        AcceptorResponses responses)
     {
         foreach (var voter in configuration.Acceptors)
         {
@@ -31,20 +36,20 @@ internal sealed class VoterSelection(AgreementSetup setup)
         }
 
         var candidates = peers.Values
-            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true } && (peer.Notice.Lineage.IsNone || peer.Notice.Lineage.Incarnation == lineage.Incarnation))
-            .Select(peer => new VoterCandidate(
-                new AcceptorId(peer.Id, peer.Notice!.Store),
-                peer.Notice.Zone,
-                bootstrapNodes is not null && peer.Notice.BootstrapList == bootstrapNodes.Id && peer.Notice.BootstrapIndex >= 0,
-                peer.Notice.IsDurable))
-            .Where(candidate => !responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout))
+            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
+            .Where(peer => peer.Notice!.Lineage.IsNone || peer.Notice.Lineage.Incarnation == ownNotice.Lineage.Incarnation)
+            .Select(peer => CreateCandidate(peer.Id, peer.Notice!))
             .ToList();
-        if (OffersVote && !responses.IsSilent(setup.Acceptor, now, setup.VoterTiming.SilenceTimeout))
+        if (OffersVote)
         {
-            candidates.Add(new VoterCandidate(setup.Acceptor, setup.Zone, bootstrapNodes?.Entries.IndexOf(setup.Address.ToString()) >= 0, setup.IsDurable));
+            candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice));
         }
 
+        candidates.RemoveAll(candidate => responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout));
         return VoterPolicy.Decide(configuration, _health.GetStates(configuration, now), candidates);
+
+        VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) =>
+            new(new AcceptorId(node, notice.Store), notice.Zone, notice.BootstrapList == bootstrapNodes?.Id && notice.BootstrapIndex >= 0, notice.IsDurable);
     }
 
     private void UpdateHealth(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, AcceptorResponses responses)

@@ -1,0 +1,27 @@
+using Gossip.Agreement;
+using Xunit;
+using static Gossip.Tests.Agreement.BootstrapSetup;
+
+namespace Gossip.Tests.Agreement;
+
+public sealed class VoterSelectionTests
+{
+    [Fact]
+    public void Coordinator_ranks_itself_as_a_bootstrap_node_when_they_are_given_by_number()
+    {
+        var list = BootstrapList.ForNodeCount(Cluster, expected: 3, maxNodes: 3);
+        var (self, other, leaving) = (Founder(0, Expected(3, 3)), Founder(1, Expected(3, 3)), Founder(2, Expected(3, 3), isDurable: false));
+        AgreementPeer[] peers = [InSlot(other, 1), InSlot(leaving, 2) with { Presence = PeerPresence.Left }];
+        var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, leaving.Acceptor]);
+
+        var chosen = new VoterSelection(self).Choose(0, voters, InSlot(self, 0).Notice!, peers.ToDictionary(static peer => peer.Id), list, new AcceptorResponses());
+
+        Assert.Equal(self.Acceptor, Assert.Single(chosen!.Value)); // among equals, the lowest id stays
+
+        AgreementPeer InSlot(AgreementSetup setup, int slot) => new(
+            setup.Self.Id,
+            setup.Address,
+            PeerPresence.Present,
+            new AgreementNotice { Store = setup.Acceptor.Store, OffersVote = true, IsDurable = setup.IsDurable, BootstrapList = list.Id, BootstrapIndex = slot });
+    }
+}
