@@ -63,6 +63,11 @@ internal sealed class LeaderService<TService>(GossipLocks locks, IServiceScopeFa
                 // other node runs the service again.
                 await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellationToken).ConfigureAwait(false);
             }
+            catch (Exception e) when (IsInterruption(e) && leadership.IsHeld && !cancellationToken.IsCancellationRequested)
+            {
+                // Disposing the scope disposes an injected lock, which ends the term. The election would then mistake this failure for lost leadership.
+                throw new InvalidOperationException($"The service was interrupted while this node was still the leader: {e.Message}", e);
+            }
             finally
             {
                 await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
@@ -70,6 +75,9 @@ internal sealed class LeaderService<TService>(GossipLocks locks, IServiceScopeFa
             }
         }
     }
+
+    /// <summary>Whether an exception is a cancellation, such as the timeout of an HTTP request, or the loss of another lock.</summary>
+    private bool IsInterruption(Exception error) => error is OperationCanceledException || (error is LockLostException lost && lost.Name != name);
 }
 
 /// <summary>Makes the leader's lock available to the services in its scope.</summary>

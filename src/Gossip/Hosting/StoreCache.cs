@@ -22,7 +22,7 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
 
     public Task RefreshAsync(string key, CancellationToken token = default) => GetAndRefreshAsync(key, token);
 
-    public Task RemoveAsync(string key, CancellationToken token = default) => store.DeleteAsync(Prefix + key, cancellationToken: token);
+    public Task RemoveAsync(string key, CancellationToken token = default) => store.DeleteAsync(GetStoreKey(key), cancellationToken: token);
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
@@ -44,11 +44,12 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Task.Run(() => SetAsync(key, value, options)).GetAwaiter().GetResult();
 
+    private static string GetStoreKey(string key) => Prefix + (key ?? throw new ArgumentNullException(nameof(key)));
+
     /// <summary>Reads an entry and renews its sliding expiration, if it has one.</summary>
     private async Task<ReadOnlyMemory<byte>?> GetAndRefreshAsync(string key, CancellationToken token)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        if (await store.GetAsync(Prefix + key, token).ConfigureAwait(false) is not { Value.Size: >= HeaderSize } entry)
+        if (await store.GetAsync(GetStoreKey(key), token).ConfigureAwait(false) is not { Value.Size: >= HeaderSize } entry)
         {
             return null;
         }
@@ -82,6 +83,6 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(sizeof(long)), absoluteExpiration);
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(2 * sizeof(long)), now);
         value.CopyTo(entry.AsMemory(HeaderSize));
-        return store.SetAsync(Prefix + key, entry, new SetOptions { IfVersion = ifVersion, TimeToLive = TimeSpan.FromTicks(lifetime) }, token);
+        return store.SetAsync(GetStoreKey(key), entry, new SetOptions { IfVersion = ifVersion, TimeToLive = TimeSpan.FromTicks(lifetime) }, token);
     }
 }

@@ -91,6 +91,8 @@ public sealed class GossipConfigurationTests
     [Theory]
     [InlineData("StopTimeout", "0:10", "10s")]
     [InlineData("StopTimeout", "soon", "10s")]
+    [InlineData("StopTimeout", "NaN s", "10s")]
+    [InlineData("StopTimeout", "-Infinity s", "10s")]
     [InlineData("StopTimeout", "", "remove the key")]
     [InlineData("TcpOnly", "maybe", "true or false")]
     [InlineData("MaxMembers", "1,000", "a whole number")]

@@ -39,6 +39,21 @@ public sealed class LeaderServiceTests
         Assert.Equal(["first begins", "first ends", "second begins", "second ends"], _log);
     }
 
+    [Fact]
+    public async Task Service_that_holds_the_lock_and_times_out_is_logged_as_failed()
+    {
+        await using var services = new ServiceCollection().AddSingleton(new Journal("job", _log)).AddGossipLeaderService<TimingOut>("job").BuildServiceProvider();
+        using var loggers = new LoggerFactory([new Complaints(_log)]);
+        using var leader = new LeaderService<TimingOut>(
+            new MemoryUser(new MemoryCoordination()).Locks, services.GetRequiredService<IServiceScopeFactory>(), loggers, new TestClock(), "job", options: null);
+
+        await leader.StartAsync(Token);
+        await Awaiting.UntilAsync(() => _log.Count >= 2);
+        await leader.StopAsync(Token);
+
+        Assert.Contains("the request timed out", _log.ElementAt(1), StringComparison.Ordinal);
+    }
+
     /// <summary>
     /// A clean stop moves the service within two seconds: the lock needs less than 100 ms, see <see cref="TakeoverTests"/>, and the service adds no
     /// wait, because the clock stands still here.
@@ -108,6 +123,15 @@ public sealed class LeaderServiceTests
     }
 
     private sealed record Journal(string Name, ConcurrentQueue<string> Log);
+
+    private sealed class TimingOut(GossipLock leadership, Journal journal) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            journal.Log.Enqueue($"begins with token {leadership.Token}");
+            throw new TaskCanceledException("the request timed out");
+        }
+    }
 
     private sealed class Job(GossipLock leadership, Journal journal) : BackgroundService
     {

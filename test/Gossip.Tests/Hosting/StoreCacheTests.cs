@@ -43,6 +43,16 @@ public sealed class StoreCacheTests
         TimeSpan Left() => _cluster.State.Find("cache/a")!.Expires - _cluster.State.Clock;
     }
 
+    [Fact]
+    public async Task Null_key_is_refused()
+    {
+        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
+
+        await Assert.ThrowsAsync<ArgumentNullException>("key", () => cache.GetAsync(null!, Token));
+        await Assert.ThrowsAsync<ArgumentNullException>("key", () => cache.SetAsync(null!, [1], new(), Token));
+        await Assert.ThrowsAsync<ArgumentNullException>("key", () => cache.RemoveAsync(null!, Token));
+    }
+
     /// <summary>With the clocks of the machine and of the register. The other tests here check the times.</summary>
     [Fact]
     public async Task Registered_cache_keeps_refreshes_and_expires_entries_on_a_real_node()

@@ -84,7 +84,8 @@ internal static partial class TextValue
         var digits = text.AsSpan().TrimEnd("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ");
         var unit = text[digits.Length..];
         var seconds = unit.Length == 0 ? 1 : Units.FirstOrDefault(known => known.Unit.Equals(unit, StringComparison.OrdinalIgnoreCase)).Seconds;
-        if (seconds == 0 || !double.TryParse(digits, NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture, out var number) || number * seconds > TimeSpan.MaxValue.TotalSeconds / 2)
+        if (seconds == 0 || !double.TryParse(digits, NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture, out var number)
+            || !double.IsFinite(number) || number * seconds > TimeSpan.MaxValue.TotalSeconds / 2)
         {
             return false;
         }
