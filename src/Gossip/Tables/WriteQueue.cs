@@ -17,7 +17,7 @@ namespace Gossip.Tables;
 internal sealed class WriteQueue
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<long, Queue<Entry>> _queues = [];
+    private readonly Dictionary<long, VersionQueue> _queues = [];
     private Guid _tableId;
     private long _latestStamp;
 
@@ -53,7 +53,7 @@ internal sealed class WriteQueue
 
             if (!_queues.TryGetValue(stamp, out var queue))
             {
-                _queues.Add(stamp, []);
+                _queues.Add(stamp, new VersionQueue(_tableId));
                 return true;
             }
 
@@ -77,11 +77,15 @@ internal sealed class WriteQueue
     /// <returns>Whether this call failed any waiting writes. If so, yield before returning, so that the callers of those writes can retry first.</returns>
     public bool Leave(long stamp, long currentStamp)
     {
-        Queue<Entry> queue;
+        VersionQueue queue;
         lock (_gate)
         {
-            _latestStamp = Math.Max(_latestStamp, currentStamp);
             queue = _queues[stamp];
+            if (queue.TableId == _tableId) // stamps of a table that was replaced meanwhile say nothing about the current table
+            {
+                _latestStamp = Math.Max(_latestStamp, currentStamp);
+            }
+
             if (stamp >= _latestStamp)
             {
                 while (queue.TryDequeue(out var next))
@@ -102,6 +106,12 @@ internal sealed class WriteQueue
         }
 
         return queue.Count > 0;
+    }
+
+    /// <summary>The writes that wait behind another write that expects the same version.</summary>
+    private sealed class VersionQueue(Guid tableId) : Queue<Entry>
+    {
+        public Guid TableId => tableId;
     }
 
     /// <summary>

@@ -30,6 +30,18 @@ public sealed class WriteQueueTests
     }
 
     [Fact]
+    public async Task Late_result_from_a_replaced_table_does_not_fail_writes_to_the_new_one()
+    {
+        _line.RecordVersion(Table, 100);
+        Assert.True(await EnterAsync(100, Token));
+        _line.RecordVersion(Successor, 3);
+
+        _line.Leave(100, currentStamp: 101);
+
+        Assert.True(await EnterAsync(3, Token));
+    }
+
+    [Fact]
     public async Task One_write_per_version_runs_and_the_others_lose_when_it_wins()
     {
         Assert.True(await EnterAsync(5, Token));
