@@ -51,8 +51,16 @@ public sealed partial class GossipNode
         CancellationToken cancellationToken = default)
     {
         var node = Create(options, loggerFactory, timeProvider);
-        await node.StartAsync(cancellationToken).ConfigureAwait(false);
-        return node;
+        try
+        {
+            await node.StartAsync(cancellationToken).ConfigureAwait(false);
+            return node;
+        }
+        catch
+        {
+            await node.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     /// <summary>
@@ -146,6 +154,7 @@ public sealed partial class GossipNode
             {
                 SetState(GossipNodeState.Stopped);
                 Hooks.Complete();
+                Metrics.Dispose();
                 return;
             }
 

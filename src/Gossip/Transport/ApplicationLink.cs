@@ -67,7 +67,7 @@ internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallbac
                     return new ApplicationLink(stream, peer);
                 }
             }
-            catch (OperationCanceledException) when (!dialTask.IsCompleted)
+            catch (OperationCanceledException)
             {
                 _ = DisposeLateStreamAsync(dialTask); // the dialer may ignore the token and still open a stream
                 throw;

@@ -30,6 +30,11 @@ internal static class DirectoryLock
         {
             return lockFile;
         }
+        catch
+        {
+            lockFile.Dispose();
+            throw;
+        }
 
         lockFile.Dispose();
         throw new TableStoreException(
