@@ -66,6 +66,11 @@ public sealed class NodeUpdate
         var reader = new WireReader(source);
         while (reader.Next())
         {
+            if (reader.Field != ChangeField)
+            {
+                continue; // a field of a later version
+            }
+
             ReadOnlySpan<byte> change = default;
             reader.Read(ref change);
             if (!FactEntry.TryRead(change, out var entry) || entry.Kind is not (FactKind.Tag or FactKind.Metadata))

@@ -126,13 +126,17 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
     /// <summary>Tries one endpoint of an address.</summary>
     private async Task<JoinResult> JoinAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
     {
-        var result = await JoinOnceAsync(address, endpoint, cancellationToken).ConfigureAwait(false);
-        Interlocked.Increment(ref _outcomes[(int)result.Failure]);
+        var result = await JoinAndCountAsync().ConfigureAwait(false);
 
         // After a StaleGeneration answer, the node raises its generation, which ends its other pending joins as Stopped. Both cases get one retry.
-        return result.Failure is JoinFailure.StaleGeneration or JoinFailure.Stopped
-            ? await JoinOnceAsync(address, endpoint, cancellationToken).ConfigureAwait(false)
-            : result;
+        return result.Failure is JoinFailure.StaleGeneration or JoinFailure.Stopped ? await JoinAndCountAsync().ConfigureAwait(false) : result;
+
+        async Task<JoinResult> JoinAndCountAsync()
+        {
+            var attempt = await JoinOnceAsync(address, endpoint, cancellationToken).ConfigureAwait(false);
+            Interlocked.Increment(ref _outcomes[(int)attempt.Failure]);
+            return attempt;
+        }
     }
 
     private async Task<JoinResult> JoinOnceAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
