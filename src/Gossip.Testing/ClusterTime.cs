@@ -56,6 +56,11 @@ internal sealed class ClusterTime : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_stop.IsCancellationRequested)
+        {
+            return;
+        }
+
         await _stop.CancelAsync().ConfigureAwait(false);
         await _realTimeLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
@@ -63,7 +68,8 @@ internal sealed class ClusterTime : IAsyncDisposable
 
     private bool Run(TimeSpan maxDuration, Func<bool> until, CancellationToken cancellationToken)
     {
-        var end = maxDuration == Timeout.InfiniteTimeSpan ? long.MaxValue : _clock.GetTimestamp() + maxDuration.Ticks;
+        var start = _clock.GetTimestamp();
+        var end = maxDuration == Timeout.InfiniteTimeSpan || maxDuration.Ticks > long.MaxValue - start ? long.MaxValue : start + maxDuration.Ticks;
         Interlocked.Increment(ref _fastForwardCount);
         try
         {

@@ -26,6 +26,18 @@ public sealed class GossipTestClusterTests
     }
 
     [Fact]
+    public async Task Cluster_accepts_the_longest_timeout_and_a_second_disposal()
+    {
+        await using var cluster = await StartAsync("a", "b");
+        await cluster.KillAsync("b");
+
+        await cluster.UntilAsync(() => StateOf(cluster, "b", "a") == MemberState.Dead, TimeSpan.MaxValue, cancellationToken: Token);
+
+        await cluster.DisposeAsync();
+        Assert.Empty(cluster.Nodes);
+    }
+
+    [Fact]
     public async Task Nodes_that_are_added_at_the_same_time_have_addresses_of_their_own()
     {
         await using var cluster = await StartAsync("a");
