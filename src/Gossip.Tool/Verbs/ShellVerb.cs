@@ -46,7 +46,7 @@ internal static class ShellVerb
         Console.TreatControlCAsInput = true;
         try
         {
-            return editor.Read()?.Trim();
+            return (await Task.Run(editor.Read).WaitAsync(call.Token))?.Trim(); // reading a key cannot be cancelled, but SIGTERM must end the shell
         }
         finally
         {

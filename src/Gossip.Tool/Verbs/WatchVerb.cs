@@ -19,7 +19,7 @@ internal static class WatchVerb
             await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
             {
                 var (before, after) = (change.Previous, change.Current);
-                var differences = Differences(before, after).Where(difference => call.Get(key) is not { } keyFilter || difference.Name == keyFilter).ToList();
+                var differences = Differences(before, after).Where(difference => call.Get(key) is not { } keyFilter || (!difference.IsTag && difference.Name == keyFilter)).ToList();
                 if ((!change.Member.IsLocal || MemberHelpers.IsMember(node)) && (call.Get(key) is null || differences.Count > 0))
                 {
                     call.Output.Line(
