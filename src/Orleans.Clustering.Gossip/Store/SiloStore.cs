@@ -41,7 +41,8 @@ internal sealed class SiloStore(IServiceProvider services)
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new GossipClusteringException($"The cluster's store could not be read within {timeout}. {lastError?.Message ?? "No node answered."}", lastError ?? (Exception)e);
+            var limit = _silo.Stopping.IsCancellationRequested ? "before the silo stopped" : $"within {timeout}";
+            throw new GossipClusteringException($"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", lastError ?? (Exception)e);
         }
 
         async Task<bool> IsReadableAsync()
