@@ -17,7 +17,8 @@ internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
     private static readonly DiagnosticDescriptor Rule = new(
         "GOSSIP001",
         "Message type needs code that is generated at run time",
-        "MessagePack generates code at run time for the attributes of {0}, which native AOT does not support. Register {1} with a codec: JsonCodec.Default, or a MessagePackCodec with a converter for {0}.",
+        "MessagePack generates code at run time for the attributes of {0}, which native AOT does not support. Register {1} with a codec: "
+        + "JsonCodec.Default, or a MessagePackCodec with a converter for {0}.",
         "Gossip",
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true);

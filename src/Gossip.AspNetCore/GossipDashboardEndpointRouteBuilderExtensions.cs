@@ -20,7 +20,8 @@ public static class GossipDashboardEndpointRouteBuilderExtensions
     /// <param name="pattern">The path, for example <c>/cluster</c>.</param>
     /// <param name="configure">Configures the options. By default, the page is read-only.</param>
     /// <returns>A builder to add conventions to the endpoints.</returns>
-    public static IEndpointConventionBuilder MapGossipDashboard(this IEndpointRouteBuilder endpoints, string pattern, Action<GossipDashboardOptions>? configure = null)
+    public static IEndpointConventionBuilder MapGossipDashboard(
+        this IEndpointRouteBuilder endpoints, string pattern, Action<GossipDashboardOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(pattern);

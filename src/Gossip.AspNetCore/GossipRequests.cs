@@ -11,7 +11,16 @@ internal static class GossipRequests
     /// Headers that proxies add, and that nodes and browsers never send. X-Original-For is included because the application's forwarded-headers
     /// middleware replaces X-Forwarded-For with it.
     /// </summary>
-    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Original-For", "X-Real-IP", HeaderNames.Via];
+    private static readonly string[] ProxyHeaders =
+    [
+        "Forwarded",
+        "X-Forwarded-For",
+        "X-Forwarded-Host",
+        "X-Forwarded-Proto",
+        "X-Original-For",
+        "X-Real-IP",
+        HeaderNames.Via,
+    ];
 
     /// <summary>Whether a proxy forwarded the request. If so, the real sender may be on another machine even if the connection is local.</summary>
     public static bool IsForwarded(HttpRequest request) => ProxyHeaders.Any(request.Headers.ContainsKey);

@@ -57,13 +57,15 @@ internal sealed class GossipWebListener(GossipNode node, IOptions<GossipWebListe
     internal static (string Url, string Path) GetListenUrlAndPath(string? listenUrl, Uri? advertisedUrl)
     {
         var url = listenUrl is null ? advertisedUrl
-            : Uri.TryCreate(listenUrl, UriKind.Absolute, out var parsed) && parsed is { Scheme: "ws" or "wss" or "http" or "https", Port: not 0, UserInfo: "", Query: "", Fragment: "" } ? parsed
+            : Uri.TryCreate(listenUrl, UriKind.Absolute, out var parsed)
+                && parsed is { Scheme: "ws" or "wss" or "http" or "https", Port: not 0, UserInfo: "", Query: "", Fragment: "" } ? parsed
             : null;
         if (url is null)
         {
             throw new GossipOptionsException([listenUrl is null
                 ? "AddGossipWebListener needs the URL at which other nodes reach this one. Set Web.Address, for example to https://node-1.example/gossip."
-                : $"{GossipWebListenerOptions.SectionName}:{nameof(GossipWebListenerOptions.Url)}: '{listenUrl}' is not valid. Specify the scheme, host, port and path, for example http://0.0.0.0:8080/gossip."]);
+                : $"{GossipWebListenerOptions.SectionName}:{nameof(GossipWebListenerOptions.Url)}: '{listenUrl}' is not valid. "
+                    + "Specify the scheme, host, port and path, for example http://0.0.0.0:8080/gossip."]);
         }
 
         // Without an explicit Url, listen on all addresses unless the host is loopback. This machine may not be able to resolve the name

@@ -6,11 +6,15 @@ internal sealed class ClusterLock(LockCalls calls) : IDistributedLock
 {
     public string Name => calls.Name;
 
-    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) => calls.TryAcquire(timeout, cancellationToken);
+    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
+        calls.TryAcquire(timeout, cancellationToken);
 
-    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) => calls.Acquire(timeout, cancellationToken);
+    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        calls.Acquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) => calls.TryAcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
+        calls.TryAcquireAsync(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) => calls.AcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+        calls.AcquireAsync(timeout, cancellationToken);
 }

@@ -32,7 +32,8 @@ public sealed class GossipLockProvider : IDistributedLockProvider, IDistributedS
     public IDistributedLock CreateLock(string name) => new ClusterLock(new LockCalls(_locks, name, new LockOptions()));
 
     /// <inheritdoc/>
-    public IDistributedSemaphore CreateSemaphore(string name, int maxCount) => new ClusterSemaphore(new LockCalls(_locks, name, new LockOptions { Permits = maxCount }));
+    public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
+        new ClusterSemaphore(new LockCalls(_locks, name, new LockOptions { Permits = maxCount }));
 
     /// <inheritdoc/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>

@@ -86,7 +86,8 @@ public sealed class ProtobufCodec : IMessageCodec
     {
         if (!HasRequiredFields(message))
         {
-            throw new PayloadException($"A message of {typeof(T)} lacks a field that its .proto file marks as required. Set all required fields before you send it.");
+            throw new PayloadException(
+                $"A message of {typeof(T)} lacks a field that its .proto file marks as required. Set all required fields before you send it.");
         }
     }
 

@@ -105,7 +105,8 @@ internal sealed class ClusterTime : IAsyncDisposable
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var nodesLookIdle = _network.InFlight == 0 && _clock.PendingCallbacks == 0 && !_nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
+            var nodesLookIdle = _network.InFlight == 0 && _clock.PendingCallbacks == 0
+                && !_nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
             if (nodesLookIdle && IsPoolIdle())
             {
                 return true;

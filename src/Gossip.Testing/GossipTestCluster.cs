@@ -106,7 +106,8 @@ public sealed class GossipTestCluster : IAsyncDisposable
                 cluster.AssignEndpoint(name);
             }
 
-            await cluster.RunAsync(Task.WhenAll(cluster._initialNames.Select(name => cluster.StartNodeAsync(name, null, cancellationToken))), cancellationToken).ConfigureAwait(false);
+            await cluster.RunAsync(Task.WhenAll(cluster._initialNames.Select(name => cluster.StartNodeAsync(name, null, cancellationToken))), cancellationToken)
+                .ConfigureAwait(false);
             await cluster.WaitUntilReadyAsync(cancellationToken).ConfigureAwait(false);
             return cluster;
         }
@@ -215,7 +216,9 @@ public sealed class GossipTestCluster : IAsyncDisposable
         var timeout = within ?? DefaultTimeout;
         if (!await _time.RunAsync(timeout, condition, cancellationToken).ConfigureAwait(false))
         {
-            throw new TimeoutException(string.Create(CultureInfo.InvariantCulture, $"The condition was not true within {timeout.TotalSeconds:0.#} s of the cluster's time. {Describe()}"));
+            throw new TimeoutException(
+                string.Create(
+                    CultureInfo.InvariantCulture, $"The condition was not true within {timeout.TotalSeconds:0.#} s of the cluster's time. {Describe()}"));
         }
     }
 
@@ -255,7 +258,8 @@ public sealed class GossipTestCluster : IAsyncDisposable
         await _time.DisposeAsync().ConfigureAwait(false);
     }
 
-    private static ArgumentException DuplicateNodeError(string name) => new($"The cluster already has a node '{name}'. Choose another name, or call KillAsync or StopAsync first.", nameof(name));
+    private static ArgumentException DuplicateNodeError(string name) =>
+        new($"The cluster already has a node '{name}'. Choose another name, or call KillAsync or StopAsync first.", nameof(name));
 
     private async Task<GossipNode> StartNodeAsync(string name, Action<GossipOptions>? configure, CancellationToken cancellationToken)
     {
@@ -297,7 +301,10 @@ public sealed class GossipTestCluster : IAsyncDisposable
     /// <summary>Waits until all nodes know each other and the table has a majority.</summary>
     private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
-        await UntilAsync(() => _nodes.Values.All(node => _nodes.Values.All(other => node.View.Find(other.Id)?.State == MemberState.Alive)), null, cancellationToken).ConfigureAwait(false);
+        await UntilAsync(
+            () => _nodes.Values.All(node => _nodes.Values.All(other => node.View.Find(other.Id)?.State == MemberState.Alive)),
+            null,
+            cancellationToken).ConfigureAwait(false);
         var voters = _nodes.Values.Where(static node => node.Options.Table is { Votes: true }).ToArray();
         if (voters.Length > 0)
         {
@@ -328,8 +335,12 @@ public sealed class GossipTestCluster : IAsyncDisposable
 
     private GossipNode Remove(string name) => _nodes.TryRemove(name, out var node) ? node : throw UnknownNodeError(name);
 
-    private ArgumentException UnknownNodeError(string name) => new($"The cluster has no node '{name}'. Its running nodes are {string.Join(", ", _nodes.Keys.Order(StringComparer.Ordinal))}.", nameof(name));
+    private ArgumentException UnknownNodeError(string name) =>
+        new($"The cluster has no node '{name}'. Its running nodes are {string.Join(", ", _nodes.Keys.Order(StringComparer.Ordinal))}.", nameof(name));
 
-    private string Describe() => string.Join(' ', _nodes.OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(pair =>
-        $"{pair.Key} sees {string.Join(", ", _ids.OrderBy(static id => id.Key, StringComparer.Ordinal).Select(id => $"{id.Key} {pair.Value.View.Find(id.Value)?.State.ToString() ?? "unknown"}"))}."));
+    private string Describe() =>
+        string.Join(' ', _nodes.OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key} sees {DescribeView(pair.Value.View)}."));
+
+    private string DescribeView(ClusterView view) => string.Join(
+        ", ", _ids.OrderBy(static id => id.Key, StringComparer.Ordinal).Select(id => $"{id.Key} {view.Find(id.Value)?.State.ToString() ?? "unknown"}"));
 }

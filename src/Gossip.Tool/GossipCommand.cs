@@ -17,7 +17,8 @@ internal static class GossipCommand
     /// <param name="shell">The enclosing <c>gossip shell</c> call if this command was entered in a shell; otherwise null.</param>
     /// <param name="cancellationToken">Ends the command.</param>
     /// <returns>The exit code; see <see cref="ExitCode"/>.</returns>
-    public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, Interrupts interrupts, Call? shell = null, CancellationToken cancellationToken = default)
+    public static async Task<int> RunAsync(
+        IReadOnlyList<string> arguments, Terminal terminal, Interrupts interrupts, Call? shell = null, CancellationToken cancellationToken = default)
     {
         var settings = new NodeSettings();
         var parsed = CreateRootCommand(settings, isShell: shell is not null).Parse(arguments.Count == 0 ? ["--help"] : arguments, ParserSettings);

@@ -49,7 +49,9 @@ internal sealed class DashboardFeed(Func<GossipNode> getNode, GossipDashboardOpt
     }
 
     private TimeSpan TimeUntilRefresh(Snapshot snapshot) =>
-        snapshot.Event.Length == 0 ? TimeSpan.Zero : Period + (PeriodPerMember * getNode().View.Members.Length) - TimeProvider.System.GetElapsedTime(snapshot.Timestamp);
+        snapshot.Event.Length == 0
+            ? TimeSpan.Zero
+            : Period + (PeriodPerMember * getNode().View.Members.Length) - TimeProvider.System.GetElapsedTime(snapshot.Timestamp);
 
     private async Task RefreshAsync(CancellationToken cancellationToken)
     {
@@ -79,7 +81,9 @@ internal sealed class DashboardFeed(Func<GossipNode> getNode, GossipDashboardOpt
         try
         {
             var view = source.View;
-            var activities = await Task.WhenAll(view.Members.Select(member => member.IsPresent ? source.GetActivityAsync(member.Id, cancellationToken) : Task.FromResult<NodeActivity?>(null))).ConfigureAwait(false);
+            var activities = await Task.WhenAll(
+                view.Members.Select(member =>
+                    member.IsPresent ? source.GetActivityAsync(member.Id, cancellationToken) : Task.FromResult<NodeActivity?>(null))).ConfigureAwait(false);
             var reasons = new Dictionary<NodeId, string[]>();
             foreach (var member in view.Members.Where(static member => member.State is MemberState.Suspect or MemberState.Dead).Take(MaxExplained))
             {
@@ -107,7 +111,8 @@ internal sealed class DashboardFeed(Func<GossipNode> getNode, GossipDashboardOpt
     /// Gets the evidence for a member's state, one line per item. The first line of the explanation is dropped, because it only describes the member.
     /// </summary>
     private static async Task<string[]> ExplainAsync(GossipNode source, NodeId id, CancellationToken cancellationToken) =>
-        (await source.ExplainAsync(id, cancellationToken).ConfigureAwait(false))?.ToString().Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)[1..] ?? [];
+        (await source.ExplainAsync(id, cancellationToken)
+            .ConfigureAwait(false))?.ToString().Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)[1..] ?? [];
 
     private static async Task<DashboardTable?> ReadTableAsync(GossipNode source, CancellationToken cancellationToken)
     {
@@ -125,7 +130,8 @@ internal sealed class DashboardFeed(Func<GossipNode> getNode, GossipDashboardOpt
     {
         try
         {
-            return [.. (await source.Locks.ListAsync(cancellationToken: cancellationToken).ConfigureAwait(false)).Select(static held => new DashboardLock(held.Name, DashboardJson.FormatId(held.Node.Id), held.Address, held.Token, held.IsShared))];
+            return [.. (await source.Locks.ListAsync(cancellationToken: cancellationToken).ConfigureAwait(false)).Select(static held =>
+                new DashboardLock(held.Name, DashboardJson.FormatId(held.Node.Id), held.Address, held.Token, held.IsShared))];
         }
         catch (CoordinationUnavailableException)
         {

@@ -12,7 +12,8 @@ internal static class DashboardPage
 
     /// <summary>The Content Security Policy. It allows only the page's own inline script and style, identified by their hashes.</summary>
     public static string Policy { get; } =
-        $"default-src 'none'; script-src '{HashOf("script")}'; style-src '{HashOf("style")}'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+        $"default-src 'none'; script-src '{HashOf("script")}'; style-src '{HashOf("style")}'; connect-src 'self'; img-src data:; base-uri 'none'; "
+            + "form-action 'none'; frame-ancestors 'none'";
 
     private static string HashOf(string element)
     {

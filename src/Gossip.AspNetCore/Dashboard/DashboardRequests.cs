@@ -97,7 +97,8 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
     /// checked the request.
     /// </summary>
     private static bool HasAuthorizationMetadata(HttpContext context) => context.GetEndpoint()?.Metadata is { } metadata
-        && (metadata.GetMetadata<IAuthorizeData>() is not null || metadata.GetMetadata<AuthorizationPolicy>() is not null || metadata.GetMetadata<IAllowAnonymous>() is not null);
+        && (metadata.GetMetadata<IAuthorizeData>() is not null || metadata.GetMetadata<AuthorizationPolicy>() is not null
+            || metadata.GetMetadata<IAllowAnonymous>() is not null);
 
     private static async ValueTask<bool> CheckAccessAsync(HttpContext context)
     {

@@ -16,18 +16,36 @@ internal sealed record DashboardState(
 
 /// <summary>A member, with the activity that it reported.</summary>
 internal sealed record DashboardMember(
-    string Id, string Address, string State, bool IsLocal, string Version, IEnumerable<string> Tags, IEnumerable<string> Why, NodeActivity? Activity, double? RoundTrip, string? Probed)
+    string Id,
+    string Address,
+    string State,
+    bool IsLocal,
+    string Version,
+    IEnumerable<string> Tags,
+    IEnumerable<string> Why,
+    NodeActivity? Activity,
+    double? RoundTrip,
+    string? Probed)
 {
     public static DashboardMember Of(ClusterMember member, NodeActivity? activity, string[] reasons) => new(
-        DashboardJson.FormatId(member.Id), member.WebAddress is null ? member.Address.ToString() : member.WebAddress.ToString(), member.State.ToString(), member.IsLocal,
-        member.ApplicationVersion, member.Tags, reasons, activity is null ? null : activity with { Probed = null, RoundTrip = null }, activity?.RoundTrip?.TotalMilliseconds, activity?.Probed is { } probed ? DashboardJson.FormatId(probed) : null);
+        DashboardJson.FormatId(member.Id),
+        member.WebAddress is null ? member.Address.ToString() : member.WebAddress.ToString(),
+        member.State.ToString(),
+        member.IsLocal,
+        member.ApplicationVersion,
+        member.Tags,
+        reasons,
+        activity is null ? null : activity with { Probed = null, RoundTrip = null },
+        activity?.RoundTrip?.TotalMilliseconds,
+        activity?.Probed is { } probed ? DashboardJson.FormatId(probed) : null);
 }
 
 internal sealed record DashboardTable(bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<DashboardVoter> Voters)
 {
     public static DashboardTable Of(TableStatus status) => new(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
-        [.. status.Acceptors.Select(voter => new DashboardVoter(DashboardJson.FormatId(voter.Node), voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
+        [.. status.Acceptors.Select(voter =>
+            new DashboardVoter(DashboardJson.FormatId(voter.Node), voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
 }
 
 internal sealed record DashboardVoter(string Id, string? Address, string State, bool? IsDurable);

@@ -63,8 +63,14 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
         return found.Count switch
         {
             1 => found[0],
-            0 => throw new ToolException(ExitCode.Failed, $"No member is called '{text}'. Give its address, its configured NodeId, or the first characters of its id; `gossip members` lists them."),
-            _ => throw new ToolException(ExitCode.Failed, string.Create(CultureInfo.InvariantCulture, $"'{text}' is a prefix of {found.Count} ids: {string.Join(", ", found.Select(static member => member.Id))}. Give more characters.")),
+            0 => throw new ToolException(
+                ExitCode.Failed,
+                $"No member is called '{text}'. Give its address, its configured NodeId, or the first characters of its id; `gossip members` lists them."),
+            _ => throw new ToolException(
+                ExitCode.Failed,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"'{text}' is a prefix of {found.Count} ids: {string.Join(", ", found.Select(static member => member.Id))}. Give more characters.")),
         };
     }
 }

@@ -19,10 +19,13 @@ internal static class ChildProcess
     /// command line, where it could inject commands.
     /// </summary>
     /// <returns>The exit code and the standard output.</returns>
-    public static async Task<(int ExitCode, string Output)> RunShellAsync(string line, string input, IReadOnlyDictionary<string, string> variables, CancellationToken cancellationToken)
+    public static async Task<(int ExitCode, string Output)> RunShellAsync(
+        string line, string input, IReadOnlyDictionary<string, string> variables, CancellationToken cancellationToken)
     {
         string[] shell = OperatingSystem.IsWindows() ? ["cmd.exe", "/d", "/c"] : ["/bin/sh", "-c"];
-        using var process = Start(new ProcessStartInfo(shell[0], [.. shell[1..], line]) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true }, variables);
+        using var process = Start(
+            new ProcessStartInfo(shell[0], [.. shell[1..], line]) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true },
+            variables);
         var output = process.StandardOutput.ReadToEndAsync(cancellationToken);
         try
         {

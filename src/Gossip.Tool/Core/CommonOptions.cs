@@ -9,7 +9,8 @@ internal static class CommonOptions
 {
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    public static readonly Option<bool> Json = new("--json", "-j") { Description = "Print JSON: one value, or one per line if the command streams results", Recursive = true };
+    public static readonly Option<bool> Json =
+        new("--json", "-j") { Description = "Print JSON: one value, or one per line if the command streams results", Recursive = true };
     public static readonly Option<TimeSpan?> Timeout = Duration("--timeout", "How long other nodes may take to answer. Default: 5s", "-t");
     public static readonly Option<bool> Verbose = new("--verbose", "-v") { Description = "Show the log of the tool's node", Recursive = true };
 

@@ -95,7 +95,10 @@ internal sealed class LineEditor(Func<ConsoleKeyInfo> readKey, TextWriter output
         var text = _line.ToString(0, _cursor);
         var start = text.LastIndexOf(' ') + 1;
         var word = text[start..];
-        var candidates = complete(text, _cursor).Where(candidate => candidate.StartsWith(word, StringComparison.OrdinalIgnoreCase)).Distinct(StringComparer.Ordinal).ToList();
+        var candidates = complete(text, _cursor)
+            .Where(candidate => candidate.StartsWith(word, StringComparison.OrdinalIgnoreCase))
+            .Distinct(StringComparer.Ordinal)
+            .ToList();
         if (candidates.Count == 0)
         {
             return;

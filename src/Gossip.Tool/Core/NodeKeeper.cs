@@ -122,6 +122,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         var problems = _logger.Problems.Distinct(StringComparer.Ordinal).ToList();
         return new(ExitCode.Unavailable, problems.Count > 0
             ? $"No member of cluster '{ClusterName}' was reached. {string.Join(' ', problems)}"
-            : $"No member of cluster '{ClusterName}' answers at the usual ports of this machine. Pass a member's address with --seed. For Orleans silos without configuration, add --option ServiceId=default.");
+            : $"No member of cluster '{ClusterName}' answers at the usual ports of this machine. Pass a member's address with --seed. "
+                + "For Orleans silos without configuration, add --option ServiceId=default.");
     }
 }

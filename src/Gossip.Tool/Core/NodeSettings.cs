@@ -13,17 +13,30 @@ internal sealed class NodeSettings
     private const string DefaultConfigFile = "appsettings.json";
     private const string Loopback = "127.0.0.1";
 
-    private readonly Option<FileInfo> _config = new("--config") { Description = $"The JSON file with the section Gossip. Default: {DefaultConfigFile} in this folder", HelpName = "FILE", Recursive = true };
-    private readonly Option<string[]> _seeds = new("--seed", "-s") { Description = "The address of a member, in place of the configured seeds", HelpName = "ADDRESS", Recursive = true };
+    private readonly Option<FileInfo> _config = new("--config")
+    {
+        Description = $"The JSON file with the section Gossip. Default: {DefaultConfigFile} in this folder",
+        HelpName = "FILE",
+        Recursive = true,
+    };
+
+    private readonly Option<string[]> _seeds =
+        new("--seed", "-s") { Description = "The address of a member, in place of the configured seeds", HelpName = "ADDRESS", Recursive = true };
     private readonly Option<string> _cluster = new("--cluster", "-c") { Description = "The name of the cluster", HelpName = "NAME", Recursive = true };
-    private readonly Option<string[]> _options = new("--option", "-o") { Description = "Any other option from docs/configuration.md, such as Tls.CertificateFile=node.pem", HelpName = "NAME=VALUE", Recursive = true };
+    private readonly Option<string[]> _options = new("--option", "-o")
+    {
+        Description = "Any other option from docs/configuration.md, such as Tls.CertificateFile=node.pem",
+        HelpName = "NAME=VALUE",
+        Recursive = true,
+    };
 
     public IEnumerable<Option> All => [_config, _seeds, _cluster, _options];
 
     /// <summary>Reads the configuration as a host does: the file, then the environment, then the command line.</summary>
     public IConfiguration Read(ParseResult parsed)
     {
-        var environment = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Production";
+        var environment = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT")
+            ?? "Production";
         var builder = new ConfigurationBuilder().SetBasePath(Environment.CurrentDirectory);
         if (parsed.GetValue(_config) is { } file)
         {
@@ -35,7 +48,11 @@ internal sealed class NodeSettings
         }
 
         var application = builder.AddEnvironmentVariables().Build();
-        return new ConfigurationBuilder().AddConfiguration(application).AddInMemoryCollection(SiloSettings.Read(application)).AddInMemoryCollection(Overrides(parsed)).Build();
+        return new ConfigurationBuilder()
+            .AddConfiguration(application)
+            .AddInMemoryCollection(SiloSettings.Read(application))
+            .AddInMemoryCollection(Overrides(parsed))
+            .Build();
     }
 
     /// <summary>Applies <c>--cluster</c> and <c>--seed</c>, after the configuration has been bound.</summary>
@@ -89,7 +106,8 @@ internal sealed class NodeSettings
         {
             // The first node of a cluster may have no seeds configured. In that case, use the application's own address as the seed.
             var host = applicationAddress.Host is "0.0.0.0" or "[::]" ? Loopback : applicationAddress.Host;
-            options.Seeds.Add($"{host}:{(applicationAddress.Port > 0 ? applicationAddress.Port : bind?.Port is > 0 and var port ? port : GossipAddress.DefaultPort)}");
+            options.Seeds.Add(
+                $"{host}:{(applicationAddress.Port > 0 ? applicationAddress.Port : bind?.Port is > 0 and var port ? port : GossipAddress.DefaultPort)}");
         }
 
         options.BindAddress = $"{bind?.Host ?? Loopback}:0";
@@ -100,7 +118,13 @@ internal sealed class NodeSettings
         options.Tags.Clear();
         options.Metadata.Clear();
         var timeout = (options.Table ?? new TableOptions()).OperationTimeout;
-        options.Table = new TableOptions { Votes = false, Founding = TableFounding.Never, VersionFloor = options.Table?.VersionFloor ?? default, OperationTimeout = timeout };
+        options.Table = new TableOptions
+        {
+            Votes = false,
+            Founding = TableFounding.Never,
+            VersionFloor = options.Table?.VersionFloor ?? default,
+            OperationTimeout = timeout,
+        };
     }
 
     /// <summary>Parses an address into host and port. The port is -1 when the address has none.</summary>

@@ -1,9 +1,17 @@
 namespace Gossip.Tool;
 
 /// <summary>The output format of a received message or publication.</summary>
-internal sealed record Received(DateTimeOffset Time, string From, int Type, string? Topic, IReadOnlyDictionary<string, string>? Headers, PayloadKind Encoding, object Content)
+internal sealed record Received(
+    DateTimeOffset Time, string From, int Type, string? Topic, IReadOnlyDictionary<string, string>? Headers, PayloadKind Encoding, object Content)
 {
     public static void Print(Call call, MessageContext context) => call.Output.Line(
-        new Received(context.Created, $"{context.Sender.Id}", context.Type, context.Topic, context.Headers.Count > 0 ? context.Headers : null, context.Payload.Kind, Gossip.Tool.Content.ToJsonValue(context.Payload)),
+        new Received(
+            context.Created,
+            $"{context.Sender.Id}",
+            context.Type,
+            context.Topic,
+            context.Headers.Count > 0 ? context.Headers : null,
+            context.Payload.Kind,
+            Gossip.Tool.Content.ToJsonValue(context.Payload)),
         $"{context.Sender.Id.Prefix}  {context.Topic ?? $"{context.Type}"}  {Gossip.Tool.Content.ToDisplayText(context.Payload)}");
 }

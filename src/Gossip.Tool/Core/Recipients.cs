@@ -6,8 +6,10 @@ namespace Gossip.Tool;
 internal sealed class Recipients
 {
     private readonly Option<bool> _all = new("--all") { Description = "To all members" };
-    private readonly Option<string> _tag = new("--tag") { Description = "To members whose tags match an expression, such as 'web & !canary'", HelpName = "EXPRESSION" };
-    private readonly Option<string[]> _nodes = new("--node", "-n") { Description = "To a member: its address, its configured NodeId, or the first characters of its id", HelpName = "NODE" };
+    private readonly Option<string> _tag =
+        new("--tag") { Description = "To members whose tags match an expression, such as 'web & !canary'", HelpName = "EXPRESSION" };
+    private readonly Option<string[]> _nodes =
+        new("--node", "-n") { Description = "To a member: its address, its configured NodeId, or the first characters of its id", HelpName = "NODE" };
     private readonly Option<bool> _one = new("--one") { Description = "To only one of the selected members, chosen at random" };
 
     public void AddTo(Command verb)

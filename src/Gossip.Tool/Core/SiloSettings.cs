@@ -7,7 +7,8 @@ internal static class SiloSettings
 {
     /// <summary>The keys of <c>Orleans:Clustering</c> that are not options of a node.</summary>
     private static readonly string[] SiloOnlyKeys =
-        ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths", "ReportDeathsAfter", "StopWithoutMajorityAfter"];
+        ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths",
+            "ReportDeathsAfter", "StopWithoutMajorityAfter"];
 
     /// <summary>
     /// Gets the silo's settings, with their keys moved to the section <c>Gossip</c>. Returns nothing if the silo uses another clustering provider.
@@ -27,7 +28,8 @@ internal static class SiloSettings
         Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? "default"); // the default of Orleans
         Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
         Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
-        return settings.Where(static setting => setting.Value is not null).Select(setting => KeyValuePair.Create($"{gossipSection.Path}:{setting.Key}", setting.Value));
+        return settings.Where(static setting => setting.Value is not null)
+            .Select(setting => KeyValuePair.Create($"{gossipSection.Path}:{setting.Key}", setting.Value));
 
         void Add(string option, string? value)
         {

@@ -13,7 +13,8 @@ internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter 
     /// <summary>Whether a person types the input, so that a prompt makes sense.</summary>
     public bool IsInteractive { get; init; }
 
-    public static Terminal FromConsole() => new(Console.In, Console.Out, Console.Error, Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : DefaultWidth)
+    public static Terminal FromConsole() => new(
+        Console.In, Console.Out, Console.Error, Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : DefaultWidth)
     {
         IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
     };

@@ -19,7 +19,9 @@ internal static class TextTable
             .Prepend([.. columns.Select(static column => column.Title)]).ToList();
 
         // Empty columns are hidden in a terminal, but kept in redirected output, because scripts select columns by position.
-        var visibleColumns = Enumerable.Range(0, columns.Count).Where(i => width is null || items.Count == 0 || rows.Skip(1).Any(row => row[i].Length > 0)).ToList();
+        var visibleColumns = Enumerable.Range(0, columns.Count)
+            .Where(i => width is null || items.Count == 0 || rows.Skip(1).Any(row => row[i].Length > 0))
+            .ToList();
         var widths = columns.Select((_, i) => visibleColumns.Contains(i) ? rows.Max(row => row[i].Length) : 0).ToArray();
         if (width is { } maxWidth)
         {

@@ -61,8 +61,10 @@ internal sealed class Verb : Command
         ToolException problem => (problem.ExitCode, [problem.Message]),
         OptionsValidationException invalid => (ExitCode.Usage, invalid.Failures),
         GossipOptionsException invalid => (ExitCode.Usage, invalid.Failures),
-        GossipAddressException or TagExpressionException or TopicException or FormatException or ArgumentException or JsonException or InvalidDataException or FileNotFoundException => (ExitCode.Usage, [error.Message]),
-        SeedUnresolvableException or TableUnavailableException or CoordinationUnavailableException or GossipBindException => (ExitCode.Unavailable, [error.Message]),
+        GossipAddressException or TagExpressionException or TopicException or FormatException or ArgumentException or JsonException
+            or InvalidDataException or FileNotFoundException => (ExitCode.Usage, [error.Message]),
+        SeedUnresolvableException or TableUnavailableException or CoordinationUnavailableException or GossipBindException =>
+            (ExitCode.Unavailable, [error.Message]),
         GossipException or InvalidOperationException or IOException or UnauthorizedAccessException or TimeoutException => (ExitCode.Failed, [error.Message]),
         _ => null,
     };

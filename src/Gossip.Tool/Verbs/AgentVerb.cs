@@ -10,13 +10,16 @@ internal sealed class AgentVerb
     /// <summary>The maximum number of commands that one handler runs at the same time.</summary>
     private const int Concurrency = 4;
 
-    private readonly Option<string[]> _onMessage = HandlerOption("--on", "Run a command for each message of a type. The content is passed on standard input", "TYPE=COMMAND");
-    private readonly Option<string[]> _onRequest = HandlerOption("--on-request", "Run a command for each request of a type. Its standard output is the reply", "TYPE=COMMAND");
+    private readonly Option<string[]> _onMessage = HandlerOption(
+        "--on", "Run a command for each message of a type. The content is passed on standard input", "TYPE=COMMAND");
+    private readonly Option<string[]> _onRequest = HandlerOption(
+        "--on-request", "Run a command for each request of a type. Its standard output is the reply", "TYPE=COMMAND");
     private readonly Option<string[]> _onTopic = HandlerOption("--on-topic", "Run a command for each publication to a matching topic", "PATTERN=COMMAND");
     private readonly Option<string> _onChange = new("--on-change") { Description = "Run a command on each change of a member", HelpName = "COMMAND" };
     private readonly Option<string[]> _tags = new("--tag") { Description = "A tag of the agent", HelpName = "TAG" };
     private readonly Option<string[]> _meta = new("--meta") { Description = "Metadata of the agent", HelpName = "KEY=VALUE" };
-    private readonly Option<bool> _allowChanges = new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata with `gossip tags` and `gossip meta`" };
+    private readonly Option<bool> _allowChanges =
+        new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata with `gossip tags` and `gossip meta`" };
 
     private AgentVerb()
     {
@@ -44,7 +47,8 @@ internal sealed class AgentVerb
         foreach (var (pattern, command) in subscriptions)
         {
             var semaphore = new SemaphoreSlim(Concurrency); // subscriptions have no concurrency limit of their own
-            await node.Topics.SubscribeAsync(pattern, (context, token) => HandleThrottledAsync(call, command, semaphore, context, token), cancellationToken: call.Token);
+            await node.Topics.SubscribeAsync(
+                pattern, (context, token) => HandleThrottledAsync(call, command, semaphore, context, token), cancellationToken: call.Token);
         }
 
         call.Output.Line(new { Node = node.Id, node.View.Local.Address }, $"Node {node.Id.Prefix} runs at {node.View.Local.Address}. Ctrl+C stops it.");
@@ -85,13 +89,16 @@ internal sealed class AgentVerb
 
         foreach (var (type, command) in (call.Get(_onRequest) ?? []).Select(ParseTypeAndCommand))
         {
-            node.Messages.HandleRequest(type, async (context, token) => Content.Encode((await ExecuteAsync(call, command, context, token)).TrimEnd('\r', '\n')), handlerOptions);
+            node.Messages.HandleRequest(
+                type, async (context, token) => Content.Encode((await ExecuteAsync(call, command, context, token)).TrimEnd('\r', '\n')), handlerOptions);
         }
     }
 
-    private static async ValueTask HandleAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken) => await ExecuteAsync(call, command, context, cancellationToken);
+    private static async ValueTask HandleAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken) =>
+        await ExecuteAsync(call, command, context, cancellationToken);
 
-    private static async ValueTask HandleThrottledAsync(Call call, string command, SemaphoreSlim semaphore, MessageContext context, CancellationToken cancellationToken)
+    private static async ValueTask HandleThrottledAsync(
+        Call call, string command, SemaphoreSlim semaphore, MessageContext context, CancellationToken cancellationToken)
     {
         await semaphore.WaitAsync(cancellationToken);
         try
@@ -107,12 +114,18 @@ internal sealed class AgentVerb
     /// <summary>Runs the command of a handler. If the command fails, the handler throws, so the sender learns of the failure.</summary>
     private static async Task<string> ExecuteAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken)
     {
-        var variables = Variables(context.Sender.Id, ("GOSSIP_TYPE", context.Type.ToString(CultureInfo.InvariantCulture)), ("GOSSIP_TOPIC", SanitizeForShell(UntrustedText.Clean(context.Topic))));
+        var variables = Variables(
+            context.Sender.Id,
+            ("GOSSIP_TYPE", context.Type.ToString(CultureInfo.InvariantCulture)),
+            ("GOSSIP_TOPIC", SanitizeForShell(UntrustedText.Clean(context.Topic))));
         var (exitCode, output) = await ChildProcess.RunShellAsync(command, Content.ToDisplayText(context.Payload), variables, cancellationToken);
         call.Output.Line(
             new { Time = context.Created, From = context.Sender.Id, context.Type, context.Topic, Command = command, ExitCode = exitCode, Output = output },
-            string.Create(CultureInfo.InvariantCulture, $"{context.Sender.Id.Prefix}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
-        return exitCode == 0 ? output : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command ended with exit code {exitCode}"));
+            string.Create(
+                CultureInfo.InvariantCulture, $"{context.Sender.Id.Prefix}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
+        return exitCode == 0
+            ? output
+            : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command ended with exit code {exitCode}"));
     }
 
     /// <summary>Replaces characters that could inject a command on Windows, where the shell expands variables before it parses a line.</summary>
@@ -126,7 +139,8 @@ internal sealed class AgentVerb
         return variables;
     }
 
-    private static Option<string[]> HandlerOption(string name, string description, string helpName) => new(name) { Description = description, HelpName = helpName };
+    private static Option<string[]> HandlerOption(string name, string description, string helpName) =>
+        new(name) { Description = description, HelpName = helpName };
 
     private static (int Type, string Command) ParseTypeAndCommand(string text)
     {

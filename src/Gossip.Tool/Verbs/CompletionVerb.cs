@@ -81,6 +81,9 @@ internal static class CompletionVerb
         // PowerShell trims trailing spaces from the line, so the cursor can be past its end.
         var text = position > line.Length ? line + ' ' : line[..Math.Max(0, position)];
         var word = text[(text.LastIndexOf(' ') + 1)..];
-        return root.Parse(text, GossipCommand.ParserSettings).GetCompletions(text.Length).Select(static item => item.Label).Where(label => label.StartsWith(word, StringComparison.OrdinalIgnoreCase));
+        return root.Parse(text, GossipCommand.ParserSettings)
+            .GetCompletions(text.Length)
+            .Select(static item => item.Label)
+            .Where(label => label.StartsWith(word, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -41,7 +41,9 @@ internal static class DoctorVerb
             await foreach (var finding in ExamineAsync(call))
             {
                 hasProblem |= finding.Verdict == Verdict.Problem;
-                call.Output.Line(finding, $"{finding.Verdict switch { Verdict.Good => "ok     ", Verdict.Note => "note   ", _ => "PROBLEM" }}  {finding.Subject}: {finding.Text}");
+                call.Output.Line(
+                    finding,
+                    $"{finding.Verdict switch { Verdict.Good => "ok     ", Verdict.Note => "note   ", _ => "PROBLEM" }}  {finding.Subject}: {finding.Text}");
             }
         }
         catch (OptionsValidationException e)
@@ -60,9 +62,14 @@ internal static class DoctorVerb
     private static async IAsyncEnumerable<Finding> ExamineAsync(Call call)
     {
         var options = call.Nodes.ReadOptions(static _ => { });
-        yield return new("names", Verdict.Good, $"ClusterName is '{options.ClusterName}'{(options.ServiceId.Length > 0 ? $", ServiceId is '{options.ServiceId}'" : "")}. They must be the same on all nodes.");
+        yield return new(
+            "names",
+            Verdict.Good,
+            $"ClusterName is '{options.ClusterName}'{(options.ServiceId.Length > 0 ? $", ServiceId is '{options.ServiceId}'" : "")}. "
+            + "They must be the same on all nodes.");
+        var keys = options.EncryptionKeys.Select(static key => GossipKeys.Describe(key)).Select(static key => $"{key.Id} ({key.Fingerprint})");
         yield return options.EncryptionKeys.Count > 0
-            ? new("keys", Verdict.Good, $"{string.Join(", ", options.EncryptionKeys.Select(static key => GossipKeys.Describe(key)).Select(static key => $"{key.Id} ({key.Fingerprint})"))}. All nodes must have the first key.")
+            ? new("keys", Verdict.Good, $"{string.Join(", ", keys)}. All nodes must have the first key.")
             : new("keys", Verdict.Note, "No keys are configured, so traffic is not encrypted, and nodes with EncryptionKeys refuse this node.");
         yield return CheckBindAddress(options);
 
@@ -73,7 +80,11 @@ internal static class DoctorVerb
         }
         else if (seeds.Count == 0)
         {
-            yield return new("seeds", Verdict.Problem, "No seed is configured, so a node can only find other nodes on the same machine. Set Gossip:Seeds to the address of another node, or pass an address with --seed. For a node on this machine: --seed 127.0.0.1:11511.");
+            yield return new(
+                "seeds",
+                Verdict.Problem,
+                "No seed is configured, so a node can only find other nodes on the same machine. "
+                + "Set Gossip:Seeds to the address of another node, or pass an address with --seed. For a node on this machine: --seed 127.0.0.1:11511.");
         }
 
         if (seeds.Count == 0)
@@ -84,13 +95,16 @@ internal static class DoctorVerb
         var node = await call.Nodes.GetNodeAsync(call.Token);
         foreach (var result in await node.JoinAsync(seeds, call.Token))
         {
-            yield return new("seed", result.Succeeded ? Verdict.Good : Verdict.Problem, result.Error?.Message ?? $"{result.Address} answers, and accepts this node.");
+            yield return new(
+                "seed", result.Succeeded ? Verdict.Good : Verdict.Problem, result.Error?.Message ?? $"{result.Address} answers, and accepts this node.");
         }
 
         var members = node.View.Members.Where(static member => !member.IsLocal).ToList();
         var clockFindings = await Task.WhenAll(members.Where(static member => member.IsPresent).Select(member => CompareClocksAsync(node, member, call.Token)));
         var datagramFindings = await Task.WhenAll(members.Where(static member => member.IsPresent).Select(async member =>
-            FindDatagramProblem(await node.ExplainAsync(member.Id, call.Token), TimeProvider.System.GetUtcNow()) is { } problem ? new Finding(Subject(member), Verdict.Note, problem) : null));
+            FindDatagramProblem(await node.ExplainAsync(member.Id, call.Token), TimeProvider.System.GetUtcNow()) is { } problem
+                ? new Finding(Subject(member), Verdict.Note, problem)
+                : null));
         foreach (var finding in members.SelectMany(member => Examine(member, options)).Concat(clockFindings).Concat(datagramFindings.OfType<Finding>()))
         {
             yield return finding;
@@ -101,7 +115,8 @@ internal static class DoctorVerb
     public static string? FindDatagramProblem(Explanation? explanation, DateTimeOffset now)
     {
         var recent = explanation?.Evidence.Where(evidence => now - evidence.Time < MaxProbeAge).Select(static evidence => evidence.Kind).ToList() ?? [];
-        return recent.Count(static kind => kind == EvidenceKind.DirectProbeTimedOut) > ToleratedProbeTimeouts && !recent.Exists(static kind => kind is EvidenceKind.StreamProbeTimedOut or EvidenceKind.StreamProbeRefused)
+        return recent.Count(static kind => kind == EvidenceKind.DirectProbeTimedOut) > ToleratedProbeTimeouts
+            && !recent.Exists(static kind => kind is EvidenceKind.StreamProbeTimedOut or EvidenceKind.StreamProbeRefused)
             ? "It often answers other members over TCP only. Open its port for UDP too, in all firewalls between the nodes."
             : null;
     }
@@ -147,11 +162,17 @@ internal static class DoctorVerb
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
-            return new("port", Verdict.Note, $"{endpoint} is in use. That is expected if the node is running. Otherwise, stop the other process or change BindAddress.");
+            return new(
+                "port",
+                Verdict.Note,
+                $"{endpoint} is in use. That is expected if the node is running. Otherwise, stop the other process or change BindAddress.");
         }
         catch (SocketException e)
         {
-            return new("port", Verdict.Problem, $"This machine cannot listen at {endpoint}: {e.Message}. Set BindAddress to an address of this machine, or to 0.0.0.0:{endpoint.Port}.");
+            return new(
+                "port",
+                Verdict.Problem,
+                $"This machine cannot listen at {endpoint}: {e.Message}. Set BindAddress to an address of this machine, or to 0.0.0.0:{endpoint.Port}.");
         }
     }
 
@@ -167,7 +188,9 @@ internal static class DoctorVerb
         var (difference, direction) = time < before ? (before - time.Value, "behind") : time > after ? (time.Value - after, "ahead of") : (TimeSpan.Zero, "");
         return time is null ? new(Subject(member), Verdict.Note, "It did not report its time. It may be overloaded, or have an older version of the library.")
             : difference <= ClockTolerance ? new(Subject(member), Verdict.Good, "Its clock agrees with that of this machine.")
-            : new(Subject(member), Verdict.Problem, string.Create(CultureInfo.InvariantCulture, $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
+            : new(Subject(member), Verdict.Problem, string.Create(
+                CultureInfo.InvariantCulture,
+                $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
     }
 
     private static string Subject(ClusterMember member) => $"member {member.Id.Prefix} at {MemberHelpers.Address(member)}";
@@ -178,7 +201,9 @@ internal static class DoctorVerb
         yield return member.State switch
         {
             MemberState.Alive or MemberState.Leaving or MemberState.Left => new(subject, Verdict.Good, $"It is {member.State}."),
-            MemberState.Dead => new(subject, Verdict.Problem, "It is dead: it crashed, or the others cannot reach that address. If it is running, set its AdvertiseAddress to an address that they can reach, and open UDP and TCP."),
+            MemberState.Dead =>
+                new(subject, Verdict.Problem, "It is dead: it crashed, or the others cannot reach that address. "
+                    + "If it is running, set its AdvertiseAddress to an address that they can reach, and open UDP and TCP."),
             _ => new(subject, Verdict.Note, $"It is {member.State}."),
         };
         if (member.IsPresent && member.ApplicationVersion != options.ApplicationVersion)
@@ -188,7 +213,10 @@ internal static class DoctorVerb
 
         if (member.Protocol.Min > ProtocolVersions.Supported.Max || member.Protocol.Max < ProtocolVersions.Supported.Min)
         {
-            yield return new(subject, Verdict.Problem, $"It supports protocol version {member.Protocol}, but this tool supports {ProtocolVersions.Supported}. Upgrade whichever is older.");
+            yield return new(
+                subject,
+                Verdict.Problem,
+                $"It supports protocol version {member.Protocol}, but this tool supports {ProtocolVersions.Supported}. Upgrade whichever is older.");
         }
     }
 

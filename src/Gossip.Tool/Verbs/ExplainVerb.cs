@@ -17,8 +17,13 @@ internal static class ExplainVerb
         {
             var node = await call.JoinAsync();
             var member = call.FindMember(node, call.Get(name));
-            var explanation = await node.ExplainAsync(member.Id, call.Token) ?? throw new ToolException(ExitCode.Failed, $"{member.Id} has just been removed from the member list.");
-            call.Output.Lines(explanation, explanation.ToString().Split(Environment.NewLine).Concat(explanation.DeclaredDeadBy is { } accuser ? [$"  declared dead by {accuser.Prefix}"] : []));
+            var explanation = await node.ExplainAsync(member.Id, call.Token)
+                ?? throw new ToolException(ExitCode.Failed, $"{member.Id} has just been removed from the member list.");
+            call.Output.Lines(
+                explanation,
+                explanation.ToString()
+                    .Split(Environment.NewLine)
+                    .Concat(explanation.DeclaredDeadBy is { } accuser ? [$"  declared dead by {accuser.Prefix}"] : []));
             return ExitCode.Success;
         }
     }

@@ -11,11 +11,20 @@ internal static class KeysVerb
     public static Command Create()
     {
         var verb = new Verb("keys", "Show and change the encryption keys of all members. To rotate keys: add the new key, use it, then remove the old one.");
-        verb.Add(new Verb("list", "List the keys of each member, by id and fingerprint.", static call => PrintAsync(call, keys => keys.ListAsync(call.Token)), "gossip keys list"));
+        verb.Add(
+            new Verb(
+                "list",
+                "List the keys of each member, by id and fingerprint.",
+                static call => PrintAsync(call, keys => keys.ListAsync(call.Token)),
+                "gossip keys list"));
         verb.Add(Generate());
-        verb.Add(Change("add", "Add a key to all members, so that they can decrypt with it.", canForce: false, static (keys, key, _, token) => keys.AddEverywhereAsync(key, token), "gossip keys add - < new.key", "install"));
+        verb.Add(
+            Change("add", "Add a key to all members, so that they can decrypt with it.", canForce: false, static (keys, key, _, token) =>
+                keys.AddEverywhereAsync(key, token), "gossip keys add - < new.key", "install"));
         verb.Add(Change("use", "Make all members encrypt with a key that they already have.", canForce: true, UseAsync, "gossip keys use - < new.key"));
-        verb.Add(Change("remove", "Remove a key from all members.", canForce: true, static (keys, key, force, token) => keys.RemoveEverywhereAsync(key, force, token), "gossip keys remove a7"));
+        verb.Add(
+            Change("remove", "Remove a key from all members.", canForce: true, static (keys, key, force, token) =>
+                keys.RemoveEverywhereAsync(key, force, token), "gossip keys remove a7"));
         return verb;
     }
 
@@ -35,9 +44,20 @@ internal static class KeysVerb
         }
     }
 
-    private static Verb Change(string name, string description, bool canForce, Func<GossipKeys, string, bool, CancellationToken, Task<KeyChangeResult>> change, string example, params string[] aliases)
+    private static Verb Change(
+        string name,
+        string description,
+        bool canForce,
+        Func<GossipKeys, string, bool, CancellationToken, Task<KeyChangeResult>> change,
+        string example,
+        params string[] aliases)
     {
-        var key = new Argument<string>("KEY") { Description = canForce ? "The key or its id. Use - to read standard input" : "The key. Use - to read standard input, which hides the key from other users of the machine" };
+        var key = new Argument<string>("KEY")
+        {
+            Description = canForce
+                ? "The key or its id. Use - to read standard input"
+                : "The key. Use - to read standard input, which hides the key from other users of the machine",
+        };
         var force = new Option<bool>("--force") { Description = "Proceed even if members do not answer or are not ready. This may cut those members off" };
         var verb = new Verb(name, description, RunAsync, example)
         {
@@ -73,7 +93,8 @@ internal static class KeysVerb
         }
         else if (!keys.Ids.Contains(key, StringComparer.OrdinalIgnoreCase))
         {
-            throw new ToolException(ExitCode.Usage, $"The tool's own EncryptionKeys have no key with the id '{key}'. Give the whole key: gossip keys use - < new.key");
+            throw new ToolException(
+                ExitCode.Usage, $"The tool's own EncryptionKeys have no key with the id '{key}'. Give the whole key: gossip keys use - < new.key");
         }
 
         return keys.UseEverywhereAsync(key, force, cancellationToken);

@@ -37,7 +37,10 @@ internal static class LeaderVerb
             if (call.Get(command) is { Length: > 0 } program)
             {
                 var exitCode = ExitCode.Success;
-                await locks.LeadAsync(call.Get(name), async (leadership, leadershipToken) => exitCode = await ChildProcess.RunAsync(program, LockVerb.Variables(leadership), leadershipToken), cancellationToken: call.Token);
+                await locks.LeadAsync(
+                    call.Get(name),
+                    async (leadership, leadershipToken) => exitCode = await ChildProcess.RunAsync(program, LockVerb.Variables(leadership), leadershipToken),
+                    cancellationToken: call.Token);
                 return exitCode;
             }
 
@@ -53,7 +56,12 @@ internal static class LeaderVerb
             Print(leader);
             return leader is null ? ExitCode.Failed : ExitCode.Success;
 
-            void Print(LockHolder? holder) => call.Output.Line(holder, holder is null ? "no node leads" : string.Create(CultureInfo.InvariantCulture, $"{holder.Node.Id.Prefix} at {holder.Address}, with token {holder.Token}"));
+            void Print(LockHolder? holder) =>
+                call.Output.Line(
+                    holder,
+                    holder is null
+                        ? "no node leads"
+                        : string.Create(CultureInfo.InvariantCulture, $"{holder.Node.Id.Prefix} at {holder.Address}, with token {holder.Token}"));
         }
     }
 }

@@ -13,7 +13,12 @@ internal static class LockVerb
     {
         var name = new Argument<string?>("NAME") { Description = "The name of the lock. Without one, all locks are listed", Arity = ArgumentArity.ZeroOrOne };
         var command = new Argument<string[]>("COMMAND") { Description = "A program and its arguments, after --. If omitted, the lock is held until Ctrl+C" };
-        var permits = new Option<int>("--permits") { Description = "How many nodes may hold the lock at once. All nodes must pass the same number", HelpName = "COUNT", DefaultValueFactory = static _ => 1 };
+        var permits = new Option<int>("--permits")
+        {
+            Description = "How many nodes may hold the lock at once. All nodes must pass the same number",
+            HelpName = "COUNT",
+            DefaultValueFactory = static _ => 1,
+        };
         var shared = new Option<bool>("--shared") { Description = "Acquire a read lock, which other readers can hold at the same time" };
         var wait = CommonOptions.Duration("--wait", "How long to wait for the lock. Default: wait forever");
         return new Verb(
@@ -44,7 +49,9 @@ internal static class LockVerb
                 return await RunWhileHeldAsync(held, program, call.Token);
             }
 
-            call.Output.Line(new { held.Name, held.Token }, string.Create(CultureInfo.InvariantCulture, $"{held.Name} is held, with token {held.Token}. Ctrl+C releases it."));
+            call.Output.Line(
+                new { held.Name, held.Token },
+                string.Create(CultureInfo.InvariantCulture, $"{held.Name} is held, with token {held.Token}. Ctrl+C releases it."));
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(call.RunUntilCancelled(), held.Lost);
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation.Token).ContinueWith(static _ => { }, TaskScheduler.Default);
             call.Token.ThrowIfCancellationRequested();
@@ -67,7 +74,10 @@ internal static class LockVerb
     }
 
     /// <summary>Gets the environment variables for a program that runs under a lock.</summary>
-    public static Dictionary<string, string> Variables(GossipLock held) => new(StringComparer.Ordinal) { [TokenVariable] = held.Token.ToString(CultureInfo.InvariantCulture) };
+    public static Dictionary<string, string> Variables(GossipLock held) =>
+        new(StringComparer.Ordinal) { [TokenVariable] = held.Token.ToString(CultureInfo.InvariantCulture) };
 
-    private static ToolException LockLostError(GossipLock held) => new(ExitCode.Failed, $"The lock '{held.Name}' was lost: this node is cut off from the voters, or was paused. Any program running under the lock was killed.");
+    private static ToolException LockLostError(GossipLock held) =>
+        new(ExitCode.Failed, $"The lock '{held.Name}' was lost: this node is cut off from the voters, or was paused. "
+            + "Any program running under the lock was killed.");
 }

@@ -7,7 +7,8 @@ internal static class MembersVerb
 {
     public static Command Create()
     {
-        var filter = new Option<string>("--tag") { Description = "Only members whose tags match an expression, such as 'web & !canary'", HelpName = "EXPRESSION" };
+        var filter =
+            new Option<string>("--tag") { Description = "Only members whose tags match an expression, such as 'web & !canary'", HelpName = "EXPRESSION" };
         var present = new Option<bool>("--present") { Description = "Leave out dead members and those that left" };
         var watch = new Option<bool>("--watch", "-w") { Description = "Show each change until Ctrl+C" };
         return new Verb(

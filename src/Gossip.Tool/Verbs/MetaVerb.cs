@@ -22,7 +22,9 @@ internal static class MetaVerb
         async Task<int> RunAsync(Call call)
         {
             var view = (await call.JoinAsync()).View;
-            var found = view.WithMetadata(call.Get(key)).Select(member => new { Node = member.Id, Value = member.Metadata[call.Get(key)], Changed = member.Metadata.GetTimestamp(call.Get(key))?.Time }).ToList();
+            var found = view.WithMetadata(call.Get(key))
+                .Select(member => new { Node = member.Id, Value = member.Metadata[call.Get(key)], Changed = member.Metadata.GetTimestamp(call.Get(key))?.Time })
+                .ToList();
             call.Output.Table(
                 found,
                 new("NODE", static item => item.Node.Prefix),
@@ -39,7 +41,8 @@ internal static class MetaVerb
         return new Verb(
             "set",
             "Set metadata of the tool's own member, or of a node that allows remote changes.",
-            call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach([.. call.Get(pairs).Select(Pairs.Split)], pair => update.Set(pair.Key, Value(pair.Value)))),
+            call => NodeChange.ApplyAsync(call, call.Get(node), update =>
+                Array.ForEach([.. call.Get(pairs).Select(Pairs.Split)], pair => update.Set(pair.Key, Value(pair.Value)))),
             "gossip meta set load=0.25 zone=b --node 8b1c")
         {
             pairs, node,
@@ -50,7 +53,11 @@ internal static class MetaVerb
     {
         var keys = new Argument<string[]>("KEY") { Description = "The keys", Arity = ArgumentArity.OneOrMore };
         var node = TagsVerb.NodeOption();
-        return new Verb("delete", "Delete metadata.", call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(keys), key => update.Delete(key))), "gossip meta delete load --node 8b1c")
+        return new Verb(
+            "delete",
+            "Delete metadata.",
+            call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(keys), key => update.Delete(key))),
+            "gossip meta delete load --node 8b1c")
         {
             keys, node,
         };
@@ -59,7 +66,8 @@ internal static class MetaVerb
     /// <summary>Parses text as a number or a Boolean if possible. Values such as 007 and 1.10 stay text, because parsing would drop their zeros.</summary>
     private static MetadataValue Value(string text) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number.ToString(CultureInfo.InvariantCulture) == text ? number
-        : double.TryParse(text, CultureInfo.InvariantCulture, out var floatingPoint) && floatingPoint.ToString("0.0################", CultureInfo.InvariantCulture) == text ? floatingPoint
+        : double.TryParse(text, CultureInfo.InvariantCulture, out var floatingPoint)
+            && floatingPoint.ToString("0.0################", CultureInfo.InvariantCulture) == text ? floatingPoint
         : bool.TryParse(text, out var flag) ? flag
         : text;
 }

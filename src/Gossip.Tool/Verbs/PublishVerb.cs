@@ -8,7 +8,11 @@ internal static class PublishVerb
     public static Command Create()
     {
         var topic = new Argument<string>("TOPIC") { Description = "The topic, such as orders.eu.created" };
-        var type = new Option<int>("--type") { Description = "The number of the message type, for subscribers that expect a .NET type", DefaultValueFactory = static _ => MessageTypeNumber.FirstUser };
+        var type = new Option<int>("--type")
+        {
+            Description = "The number of the message type, for subscribers that expect a .NET type",
+            DefaultValueFactory = static _ => MessageTypeNumber.FirstUser,
+        };
         var (content, options) = (new Content(), new MessageOptions(allowBestEffort: true));
         var verb = new Verb(
             "publish",

@@ -28,17 +28,21 @@ internal static class RequestVerb
             var payload = await content.ReadAsync(call);
             var node = await call.JoinAsync();
             var (replies, failures) = (0, 0);
-            await foreach (var result in node.Messages.RequestEachAsync(recipients.Read(call, node), call.Get(type), payload, options.ForRequest(call), call.Token))
+            await foreach (var result in node.Messages.RequestEachAsync(
+                recipients.Read(call, node), call.Get(type), payload, options.ForRequest(call), call.Token))
             {
                 if (result.Succeeded)
                 {
                     replies++;
-                    call.Output.Line(new { Node = result.Target.Id, Reply = Content.ToJsonValue(result.Reply) }, $"{result.Target.Id.Prefix}  {Content.ToDisplayText(result.Reply)}");
+                    call.Output.Line(
+                        new { Node = result.Target.Id, Reply = Content.ToJsonValue(result.Reply) },
+                        $"{result.Target.Id.Prefix}  {Content.ToDisplayText(result.Reply)}");
                 }
                 else
                 {
                     failures++;
-                    call.Output.Line(new { Node = result.Target.Id, Error = result.Error!.Message }, $"{result.Target.Id.Prefix}  failed: {result.Error.Message}");
+                    call.Output.Line(
+                        new { Node = result.Target.Id, Error = result.Error!.Message }, $"{result.Target.Id.Prefix}  failed: {result.Error.Message}");
                 }
             }
 

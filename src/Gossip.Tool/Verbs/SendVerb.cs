@@ -52,7 +52,8 @@ internal static class MessageType
         var type = new Argument<int>("TYPE") { Description = "The number of the message type, as in MessageTypes.Register" };
         type.Validators.Add(result =>
         {
-            if (result.Tokens.Count > 0 && int.TryParse(result.Tokens[0].Value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) && number is < MessageTypeNumber.FirstLibrary or > MessageTypeNumber.Max)
+            if (result.Tokens.Count > 0 && int.TryParse(result.Tokens[0].Value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number)
+                && number is < MessageTypeNumber.FirstLibrary or > MessageTypeNumber.Max)
             {
                 result.AddError($"{number} is not a valid message type: choose a number from {MessageTypeNumber.FirstUser} to {MessageTypeNumber.Max}.");
             }

@@ -23,8 +23,12 @@ internal static class ShellVerb
         {
             var node = call.Get(isMember) ? await call.Nodes.StartMemberAsync(static _ => { }, static _ => { }, call.Token) : await call.JoinAsync();
             var commands = GossipCommand.CreateRootCommand(call.Invocation.Settings, isShell: true);
-            var editor = new LineEditor(static () => Console.ReadKey(intercept: true), call.Terminal.Output, call.Terminal.Width ?? Terminal.DefaultWidth, (line, position) => Complete(node, commands, line, position));
-            call.Output.Hint($"Members of cluster '{call.Nodes.ClusterName}': {MemberHelpers.Members(node).Count(static member => member.IsPresent)}. `--help` lists the commands, `exit` ends the shell.");
+            var editor = new LineEditor(
+                static () => Console.ReadKey(intercept: true), call.Terminal.Output, call.Terminal.Width ?? Terminal.DefaultWidth, (line, position) =>
+                    Complete(node, commands, line, position));
+            call.Output.Hint(
+                $"Members of cluster '{call.Nodes.ClusterName}': {MemberHelpers.Members(node).Count(static member => member.IsPresent)}. "
+                + "`--help` lists the commands, `exit` ends the shell.");
             var exitCode = ExitCode.Success;
             while (!call.Token.IsCancellationRequested && await ReadAsync(call, editor) is { } line and not ("exit" or "quit"))
             {
@@ -58,7 +62,9 @@ internal static class ShellVerb
     {
         try
         {
-            return line.Length == 0 || line.StartsWith('#') ? null : await GossipCommand.RunAsync(Words.Split(line), call.Terminal, call.Invocation.Interrupts, call, call.Token);
+            return line.Length == 0 || line.StartsWith('#')
+                ? null
+                : await GossipCommand.RunAsync(Words.Split(line), call.Terminal, call.Invocation.Interrupts, call, call.Token);
         }
         catch (ToolException e)
         {

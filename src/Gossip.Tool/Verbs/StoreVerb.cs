@@ -6,7 +6,12 @@ namespace Gossip.Tool;
 /// <summary>Reads and changes the key-value store.</summary>
 internal static class StoreVerb
 {
-    private static readonly Column<Entry>[] Columns = [new("KEY", static entry => entry.Key), new("VERSION", static entry => entry.Version?.ToString(CultureInfo.InvariantCulture)), new("VALUE", static entry => Convert.ToString(entry.Value, CultureInfo.InvariantCulture))];
+    private static readonly Column<Entry>[] Columns =
+    [
+        new("KEY", static entry => entry.Key),
+        new("VERSION", static entry => entry.Version?.ToString(CultureInfo.InvariantCulture)),
+        new("VALUE", static entry => Convert.ToString(entry.Value, CultureInfo.InvariantCulture)),
+    ];
 
     public static Command Create() => new Verb("store", "Read and change the key-value store of the cluster.")
     {
@@ -127,7 +132,9 @@ internal static class StoreVerb
             var store = (await call.JoinForTableAsync()).Store;
             await foreach (var change in store.WatchAsync(call.Get(prefix), cancellationToken: call.RunUntilCancelled()))
             {
-                call.Output.Line(change.Entry is { } entry ? Entry.Of(entry) : new Entry(change.Key, null, null), $"{change.Key}  {(change.Entry is { } current ? Content.ToDisplayText(current.Value) : "(removed)")}");
+                call.Output.Line(
+                    change.Entry is { } entry ? Entry.Of(entry) : new Entry(change.Key, null, null),
+                    $"{change.Key}  {(change.Entry is { } current ? Content.ToDisplayText(current.Value) : "(removed)")}");
             }
 
             return ExitCode.Success;

@@ -22,7 +22,8 @@ internal static class SubscribeVerb
         async Task<int> RunAsync(Call call)
         {
             var node = await call.JoinAsync();
-            await using var inbox = await node.Topics.OpenInboxAsync(call.Get(pattern), new SubscribeOptions { QueueGroup = call.Get(group), Timeout = call.Timeout }, call.Token);
+            await using var inbox =
+                await node.Topics.OpenInboxAsync(call.Get(pattern), new SubscribeOptions { QueueGroup = call.Get(group), Timeout = call.Timeout }, call.Token);
             call.Output.Hint($"Subscribed to {call.Get(pattern)}. Ctrl+C ends it.");
             await foreach (var publication in inbox.WithCancellation(call.RunUntilCancelled()))
             {

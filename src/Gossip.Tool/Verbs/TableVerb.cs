@@ -20,7 +20,12 @@ internal static class TableVerb
     private static Verb Status()
     {
         var locksOption = LocksOption();
-        return new Verb("status", "Show which members vote on the table, and whether a majority of them is available.", RunAsync, "gossip table status", "gossip table status --locks --json")
+        return new Verb(
+            "status",
+            "Show which members vote on the table, and whether a majority of them is available.",
+            RunAsync,
+            "gossip table status",
+            "gossip table status --locks --json")
         {
             locksOption,
         };
@@ -114,7 +119,8 @@ internal static class TableVerb
                     new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
                     new("VERSION", static copy => copy.Version.ToString(CultureInfo.InvariantCulture)),
                     new("DIGEST", static copy => copy.Digest));
-                call.Output.Hint("The first copy is the latest. Make sure that the lost nodes are stopped and stay stopped. Then add --yes to recover from that copy.");
+                call.Output.Hint(
+                    "The first copy is the latest. Make sure that the lost nodes are stopped and stay stopped. Then add --yes to recover from that copy.");
                 return ExitCode.Success;
             }
 

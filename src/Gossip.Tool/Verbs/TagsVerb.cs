@@ -8,7 +8,8 @@ internal static class TagsVerb
     public static Command Create() => new Verb("tags", "Show and change the tags of a node.")
     {
         List(),
-        Change("add", "Add tags to the tool's own member, or to a node that allows remote changes.", static (update, tag) => update.AddTag(tag), "gossip tags add canary --node 8b1c"),
+        Change("add", "Add tags to the tool's own member, or to a node that allows remote changes.", static (update, tag) =>
+            update.AddTag(tag), "gossip tags add canary --node 8b1c"),
         Change("remove", "Remove tags.", static (update, tag) => update.RemoveTag(tag), "gossip tags remove canary --node 8b1c"),
     };
 
@@ -22,7 +23,9 @@ internal static class TagsVerb
         {
             var view = (await call.JoinAsync()).View;
             call.Output.Table(
-                [.. view.Present.SelectMany(static member => member.Tags, static (member, tag) => (Tag: tag, member.Id)).GroupBy(static pair => pair.Tag, static pair => pair.Id, StringComparer.Ordinal).Select(static tag => new { Tag = tag.Key, Nodes = tag.ToList() })],
+                [.. view.Present.SelectMany(static member => member.Tags, static (member, tag) => (Tag: tag, member.Id))
+                    .GroupBy(static pair => pair.Tag, static pair => pair.Id, StringComparer.Ordinal)
+                    .Select(static tag => new { Tag = tag.Key, Nodes = tag.ToList() })],
                 new("TAG", static tag => tag.Tag),
                 new("NODES", static tag => string.Join(' ', tag.Nodes.Select(static id => id.Prefix))));
             return ExitCode.Success;
@@ -33,7 +36,11 @@ internal static class TagsVerb
     {
         var tags = new Argument<string[]>("TAG") { Description = "The tags", Arity = ArgumentArity.OneOrMore };
         var node = NodeOption();
-        return new Verb(name, description, call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(tags), tag => change(update, tag))), example)
+        return new Verb(
+            name,
+            description,
+            call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(tags), tag => change(update, tag))),
+            example)
         {
             tags, node,
         };

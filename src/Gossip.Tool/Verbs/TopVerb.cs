@@ -10,7 +10,12 @@ internal static class TopVerb
 
     public static Command Create()
     {
-        var key = new Option<string>("--key") { Description = "A metadata key in which members publish their load", HelpName = "KEY", DefaultValueFactory = static _ => "load" };
+        var key = new Option<string>("--key")
+        {
+            Description = "A metadata key in which members publish their load",
+            HelpName = "KEY",
+            DefaultValueFactory = static _ => "load",
+        };
         var period = CommonOptions.Duration("--every", "The time over which messages are counted. Default: 2s");
         var once = new Option<bool>("--once") { Description = "Measure once and exit" };
         return new Verb(
@@ -33,7 +38,9 @@ internal static class TopVerb
             {
                 var next = await MeasureAsync(node, call.Token);
                 call.Output.Redraw(
-                    [.. next.Values.Select(sample => Row.Of(sample, last.GetValueOrDefault(sample.Member.Instance), call.Get(key)!)).OrderByDescending(static row => row.Load).ThenByDescending(static row => row.Received)],
+                    [.. next.Values.Select(sample => Row.Of(sample, last.GetValueOrDefault(sample.Member.Instance), call.Get(key)!))
+                        .OrderByDescending(static row => row.Load)
+                        .ThenByDescending(static row => row.Received)],
                     new("NODE", static row => row.Node.Prefix),
                     new("ADDRESS", static row => row.Address),
                     new("STATE", static row => row.State.ToString()),
@@ -72,7 +79,8 @@ internal static class TopVerb
     /// <summary>A measurement of one member. <c>Activity</c> is null if the member did not answer.</summary>
     private sealed record Sample(ClusterMember Member, NodeActivity? Activity, long Time, TimeSpan RoundTrip);
 
-    private sealed record Row(NodeId Node, string Address, MemberState State, double? Load, double? Received, double? Sent, double Milliseconds, NodeActivity? Activity, string Tags)
+    private sealed record Row(
+        NodeId Node, string Address, MemberState State, double? Load, double? Received, double? Sent, double Milliseconds, NodeActivity? Activity, string Tags)
     {
         public static Row Of(Sample current, Sample? previous, string key)
         {

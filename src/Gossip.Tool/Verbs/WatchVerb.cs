@@ -8,7 +8,12 @@ internal static class WatchVerb
     public static Command Create()
     {
         var key = new Option<string>("--key") { Description = "Only changes of this metadata key", HelpName = "KEY" };
-        return new Verb("watch", "Print the members, and then each change of state, tags and metadata, until Ctrl+C.", RunAsync, "gossip watch", "gossip watch --key load --json")
+        return new Verb(
+            "watch",
+            "Print the members, and then each change of state, tags and metadata, until Ctrl+C.",
+            RunAsync,
+            "gossip watch",
+            "gossip watch --key load --json")
         {
             key,
         };
@@ -19,12 +24,25 @@ internal static class WatchVerb
             await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
             {
                 var (before, after) = (change.Previous, change.Current);
-                var differences = Differences(before, after).Where(difference => call.Get(key) is not { } keyFilter || (!difference.IsTag && difference.Name == keyFilter)).ToList();
+                var differences = Differences(before, after)
+                    .Where(difference => call.Get(key) is not { } keyFilter || (!difference.IsTag && difference.Name == keyFilter))
+                    .ToList();
                 if ((!change.Member.IsLocal || MemberHelpers.IsMember(node)) && (call.Get(key) is null || differences.Count > 0))
                 {
+                    var isTransition = before is not null && after is not null && before.State != after.State;
+                    var state = isTransition ? $"{before!.State} → {after!.State}" : $"{change.Member.State}";
                     call.Output.Line(
-                        new { Time = TimeProvider.System.GetUtcNow(), change.Kind, Node = change.Member.Id, Address = MemberHelpers.Address(change.Member), Before = before?.State, After = after?.State, Changes = differences },
-                        $"{TimeProvider.System.GetLocalNow():T}  {change.Member.Id.Prefix}  {change.Kind}  {(before?.State == after?.State || before is null || after is null ? $"{change.Member.State}" : $"{before.State} → {after.State}")}  {string.Join(' ', differences)}");
+                        new
+                        {
+                            Time = TimeProvider.System.GetUtcNow(),
+                            change.Kind,
+                            Node = change.Member.Id,
+                            Address = MemberHelpers.Address(change.Member),
+                            Before = before?.State,
+                            After = after?.State,
+                            Changes = differences,
+                        },
+                        $"{TimeProvider.System.GetLocalNow():T}  {change.Member.Id.Prefix}  {change.Kind}  {state}  {string.Join(' ', differences)}");
                 }
             }
 
@@ -46,7 +64,9 @@ internal static class WatchVerb
         var (oldMetadata, newMetadata) = (before?.Metadata ?? MetadataMap.Empty, after?.Metadata ?? MetadataMap.Empty);
         foreach (var key in oldMetadata.Keys.Union(newMetadata.Keys, StringComparer.Ordinal))
         {
-            var (oldText, newText) = (oldMetadata.TryGetValue(key, out MetadataValue oldValue) ? oldValue.ToString() : null, newMetadata.TryGetValue(key, out MetadataValue newValue) ? newValue.ToString() : null);
+            var (oldText, newText) = (oldMetadata.TryGetValue(key, out MetadataValue oldValue)
+                ? oldValue.ToString()
+                : null, newMetadata.TryGetValue(key, out MetadataValue newValue) ? newValue.ToString() : null);
             if (oldText != newText)
             {
                 yield return new Difference(key, IsTag: false, oldText, newText);

@@ -17,7 +17,8 @@ internal sealed partial class AgreementEngine
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"A majority of the {_setup.Name}'s voters ({string.Join(", ", configuration.Acceptors.Select(AddressOf))}) is lost for good, and a successor must be created: ")
+                $"A majority of the {_setup.Name}'s voters ({string.Join(", ", configuration.Acceptors.Select(AddressOf))}) is lost for good, "
+                + $"and a successor must be created: ")
                 + $"{(_lossMonitor.IsFinal ? WaitReason : _lossMonitor.WaitReason)}.";
         }
 
@@ -34,9 +35,13 @@ internal sealed partial class AgreementEngine
 
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{configuration.Majority} of {configuration.Acceptors.Length} voters must answer ({string.Join(", ", configuration.Acceptors.Select(AddressOf))}); ")
+            $"{configuration.Majority} of {configuration.Acceptors.Length} voters must answer "
+            + $"({string.Join(", ", configuration.Acceptors.Select(AddressOf))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
-            + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount >= configuration.Majority ? "" : $" Start the missing voters again. If they are lost for good, recover the {_setup.Name} on a node that votes ({nameof(GossipNode)}.{_setup.RecoveryPropertyName}).");
+            + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount >= configuration.Majority
+                ? ""
+                : " Start the missing voters again. "
+                    + $"If they are lost for good, recover the {_setup.Name} on a node that votes ({nameof(GossipNode)}.{_setup.RecoveryPropertyName}).");
     }
 
     /// <summary>Gets the state of a voter as this node sees it, and a description of its problem, if any.</summary>
@@ -46,7 +51,8 @@ internal sealed partial class AgreementEngine
         {
             return HasStoreFailed ? (TableAcceptorState.Lost, _storeTrouble)
                 : HasLeftRegister ? (TableAcceptorState.Lost, "this node's own store votes for a successor that does not exist yet")
-                : IsLeading && _proposer.Responses.IsSilent(voter, now, _setup.VoterTiming.SilenceTimeout) ? (TableAcceptorState.Silent, "this node's own disk does not answer")
+                : IsLeading && _proposer.Responses.IsSilent(voter, now, _setup.VoterTiming.SilenceTimeout)
+                    ? (TableAcceptorState.Silent, "this node's own disk does not answer")
                 : (TableAcceptorState.Serving, "");
         }
 
@@ -54,10 +60,12 @@ internal sealed partial class AgreementEngine
         {
             null => (TableAcceptorState.Missing, $"member {voter.Node} is unknown to this node"),
             { Notice: { } notice } peer when notice.Store != voter.Store => (TableAcceptorState.Lost, $"{peer.Address} restarted with a different store"),
-            { Presence: PeerPresence.Left } peer => (peer.Notice is { IsDurable: false } ? TableAcceptorState.Lost : TableAcceptorState.Missing, $"{peer.Address} has left"),
+            { Presence: PeerPresence.Left } peer =>
+                (peer.Notice is { IsDurable: false } ? TableAcceptorState.Lost : TableAcceptorState.Missing, $"{peer.Address} has left"),
             { Presence: PeerPresence.Dead } peer => (TableAcceptorState.Missing, $"{peer.Address} is dead or cut off"),
             { Notice.OffersVote: false } peer => (TableAcceptorState.Lost, $"{peer.Address} does not vote; see its log"),
-            { } peer when IsLeading && _proposer.Responses.IsSilent(voter, now, _setup.VoterTiming.SilenceTimeout) => (TableAcceptorState.Silent, $"{peer.Address} does not answer"),
+            { } peer when IsLeading && _proposer.Responses.IsSilent(voter, now, _setup.VoterTiming.SilenceTimeout) =>
+                (TableAcceptorState.Silent, $"{peer.Address} does not answer"),
             _ => (TableAcceptorState.Serving, ""),
         };
     }

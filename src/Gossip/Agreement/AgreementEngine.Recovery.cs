@@ -32,7 +32,8 @@ internal sealed partial class AgreementEngine
             return;
         }
 
-        _survey = (ticket, new RegisterCopySearch(Lineage.Incarnation, ++_lastSearchTag, _setup.SuccessionTiming, DescribeCopy(now, Lineage.Incarnation, withValue: true)), recovers);
+        _survey = (ticket, new RegisterCopySearch(
+            Lineage.Incarnation, ++_lastSearchTag, _setup.SuccessionTiming, DescribeCopy(now, Lineage.Incarnation, withValue: true)), recovers);
         _nextCheck = now;
         ProcessOutput(now);
     }
@@ -43,7 +44,9 @@ internal sealed partial class AgreementEngine
         : recovers && IsQuorate ? "a majority of the voters is present, so there is nothing to recover"
         : recovers && _lossMonitor.ProvenFor(now) is { } time && time < _setup.SuccessionTiming.RecoveryDelay ? string.Create(
             CultureInfo.InvariantCulture,
-            $"a recovery could create a second successor, because the bootstrap nodes are about to create one ({(_lossMonitor.IsFinal ? WaitReason : _lossMonitor.WaitReason)}); try again in {(_setup.SuccessionTiming.RecoveryDelay - time).TotalSeconds:0} s")
+            $"a recovery could create a second successor, because the bootstrap nodes are about to create one "
+            + $"({(_lossMonitor.IsFinal ? WaitReason : _lossMonitor.WaitReason)}); "
+            + $"try again in {(_setup.SuccessionTiming.RecoveryDelay - time).TotalSeconds:0} s")
         : null;
 
     private void CheckSurvey(long now)
@@ -67,7 +70,9 @@ internal sealed partial class AgreementEngine
 
         if (best is { Value: null })
         {
-            AbortSurvey($"no reachable member has a copy of the {_setup.Name}, so a recovery would create an empty one: start the members that have a copy, or stop all nodes and start a new cluster");
+            AbortSurvey(
+                $"no reachable member has a copy of the {_setup.Name}, so a recovery would create an empty one: "
+                + "start the members that have a copy, or stop all nodes and start a new cluster");
             return;
         }
 
@@ -94,7 +99,8 @@ internal sealed partial class AgreementEngine
     private bool TryRecoverAlone(long now, SuccessorContent content)
     {
         // Each attempt uses a new bootstrap list, so earlier votes of this store cannot block the attempt.
-        var list = new BootstrapList(_setup.Cluster, [string.Create(CultureInfo.InvariantCulture, $"recovered by {_setup.Acceptor}, {NextGuid():N}")], Lineage.Incarnation);
+        var list = new BootstrapList(
+            _setup.Cluster, [string.Create(CultureInfo.InvariantCulture, $"recovered by {_setup.Acceptor}, {NextGuid():N}")], Lineage.Incarnation);
         if (!TryBind(now, list, list.VoterAt(0), Lineage))
         {
             return false;

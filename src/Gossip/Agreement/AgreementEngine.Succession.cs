@@ -19,7 +19,8 @@ internal sealed partial class AgreementEngine
     private Bootstrap ActiveBootstrap => _successorBootstrap ?? _bootstrap;
 
     /// <summary>Whether this node's store votes for a successor of the node's register.</summary>
-    private bool VotesForSuccessor => _acceptor.Value?.Configuration.Epoch == 0 && !Lineage.IsNone && _acceptor.Register.Id == SuccessorListId(Lineage.Incarnation);
+    private bool VotesForSuccessor =>
+        _acceptor.Value?.Configuration.Epoch == 0 && !Lineage.IsNone && _acceptor.Register.Id == SuccessorListId(Lineage.Incarnation);
 
     /// <summary>
     /// Whether this node's store has stopped voting in the node's register, because it votes to create a successor, or already belongs to one.
@@ -43,7 +44,8 @@ internal sealed partial class AgreementEngine
         ];
         foreach (var (value, ballot) in all)
         {
-            if (value is { Configuration.Epoch: > 0 } && value.Lineage.Incarnation == incarnation && (best.Value is null || Rank(value, ballot).CompareTo(Rank(best.Value, best.Ballot)) > 0))
+            if (value is { Configuration.Epoch: > 0 } && value.Lineage.Incarnation == incarnation
+                && (best.Value is null || Rank(value, ballot).CompareTo(Rank(best.Value, best.Ballot)) > 0))
             {
                 best = (value, ballot);
             }
@@ -51,7 +53,8 @@ internal sealed partial class AgreementEngine
 
         return best;
 
-        static (long Epoch, Ballot Ballot, long Revision) Rank(RegisterValue value, Ballot ballot) => (value.Configuration.Epoch, ballot, value.Position.Revision);
+        static (long Epoch, Ballot Ballot, long Revision) Rank(RegisterValue value, Ballot ballot) =>
+            (value.Configuration.Epoch, ballot, value.Position.Revision);
     }
 
     private Guid SuccessorListId(Guid parent) => Bootstrap.ListOf(_setup, parent)?.Id ?? Guid.Empty;
@@ -75,7 +78,8 @@ internal sealed partial class AgreementEngine
     }
 
     private void OnCopyRequest(long now, NodeInstance from, RegisterCopyRequest copyRequest) =>
-        _outbox.Replies.Add(new GatedReply(from, DescribeCopy(now, copyRequest.Register.Id, copyRequest.WantsValue) with { Tag = copyRequest.Tag }, null, null));
+        _outbox.Replies.Add(
+            new GatedReply(from, DescribeCopy(now, copyRequest.Register.Id, copyRequest.WantsValue) with { Tag = copyRequest.Tag }, null, null));
 
     private void OnRegisterCopy(long now, RegisterCopy copy)
     {
@@ -103,7 +107,8 @@ internal sealed partial class AgreementEngine
 
         // If this store has voted for a successor, the loss counts as final without further proof. That holds only for the epoch that the store left, and
         // only while no majority is present.
-        var hasVotedForSuccessor = VotesForSuccessor && _acceptor.PreviousValue is { } before && before.Lineage.Incarnation == Lineage.Incarnation && before.Configuration.Epoch == configuration.Epoch && !IsQuorate;
+        var hasVotedForSuccessor = VotesForSuccessor && _acceptor.PreviousValue is { } before && before.Lineage.Incarnation == Lineage.Incarnation
+            && before.Configuration.Epoch == configuration.Epoch && !IsQuorate;
         var loss = QuorumLoss.Assess(configuration, Lineage.Incarnation, _setup.Acceptor, _peers);
         if (_lossMonitor.Update(now, Lineage.Incarnation, loss, hasVotedForSuccessor))
         {
@@ -131,15 +136,18 @@ internal sealed partial class AgreementEngine
         _copySearch = step == BootstrapStep.Create ? _copySearch : null; // search again later, when more members may be present
         switch (step)
         {
-            case BootstrapStep.Bind when _voterSelection.OffersVote && !(MayVoteForSuccessor && TryBind(now, successorBootstrap.List!, successorBootstrap.OwnVoterId, Lineage)):
+            case BootstrapStep.Bind when _voterSelection.OffersVote
+                && !(MayVoteForSuccessor && TryBind(now, successorBootstrap.List!, successorBootstrap.OwnVoterId, Lineage)):
                 successorBootstrap.Refuse("it has already voted on another list of bootstrap nodes, whose successor may still be created");
                 break;
             case BootstrapStep.Create when !_proposer.IsReconfiguring && isBound && _voterSelection.OffersVote:
-                _copySearch ??= new RegisterCopySearch(Lineage.Incarnation, ++_lastSearchTag, _setup.SuccessionTiming, DescribeCopy(now, Lineage.Incarnation, withValue: true));
+                _copySearch ??= new RegisterCopySearch(
+                    Lineage.Incarnation, ++_lastSearchTag, _setup.SuccessionTiming, DescribeCopy(now, Lineage.Incarnation, withValue: true));
                 if (_copySearch.Update(now, _peers.Values, _outbox.Requests, fetch: true) is { } best)
                 {
                     _proposer.Follow(now, _acceptor.Register, _acceptor.Value!.Configuration, null); // the proposer may still be following the lost register
-                    _proposer.CreateRegister(now, CreateSuccessorLineage(), voters, CreateSuccessorContent(best, _copySearch.Height), successorBootstrap.RequiredCount);
+                    _proposer.CreateRegister(
+                        now, CreateSuccessorLineage(), voters, CreateSuccessorContent(best, _copySearch.Height), successorBootstrap.RequiredCount);
                     _copySearch = null; // a retry searches again, and so includes members that have come back
                 }
 
@@ -152,7 +160,8 @@ internal sealed partial class AgreementEngine
     /// its promises for that list. A store that has made promises therefore leaves only a list whose work is finished: one that created the lost register or
     /// a predecessor.
     /// </summary>
-    private bool MayVoteForSuccessor => _acceptor.Value is null || _acceptor.Register.Epoch > 0 || (_acceptor.PromisedBallot == Ballot.None && _recovery is null)
+    private bool MayVoteForSuccessor => _acceptor.Value is null || _acceptor.Register.Epoch > 0
+        || (_acceptor.PromisedBallot == Ballot.None && _recovery is null)
         || _acceptor.Register.Id == _bootstrap.List?.Id
         || (Lineage.Parent != Guid.Empty && _acceptor.Register.Id == SuccessorListId(Lineage.Parent));
 
@@ -161,7 +170,10 @@ internal sealed partial class AgreementEngine
     private SuccessorContent CreateSuccessorContent(RegisterCopy best, long height)
     {
         var state = best.Value?.State ?? _setup.Format.Empty;
-        return new SuccessorContent(best.Value?.Sessions ?? Sessions.None, state.CreateSuccessorChange(height), best.Value is null ? "an empty state" : $"copy {best.Position} of epoch {best.Register.Epoch}, held by {best.From}");
+        return new SuccessorContent(
+            best.Value?.Sessions ?? Sessions.None,
+            state.CreateSuccessorChange(height),
+            best.Value is null ? "an empty state" : $"copy {best.Position} of epoch {best.Register.Epoch}, held by {best.From}");
     }
 
     private bool TryBind(long now, BootstrapList list, AcceptorId voter, Lineage lost)
@@ -178,7 +190,9 @@ internal sealed partial class AgreementEngine
     }
 
     /// <summary>Whether a majority of the voters is present and serves this node's register.</summary>
-    private bool IsQuorate => Configuration is { } configuration && !Lineage.IsNone && QuorumLoss.IsQuorate(configuration, Lineage, HasStoreFailed || HasLeftRegister ? default : _setup.Acceptor, _peers);
+    private bool IsQuorate =>
+        Configuration is { } configuration && !Lineage.IsNone
+            && QuorumLoss.IsQuorate(configuration, Lineage, HasStoreFailed || HasLeftRegister ? default : _setup.Acceptor, _peers);
 
     /// <summary>
     /// Decides whether to switch to another register. A node stays with its register while that register has a majority. Otherwise it switches to a
@@ -216,14 +230,16 @@ internal sealed partial class AgreementEngine
     /// must have none. This node must also have no data to lose: it is a client, or it knows its register by gossip only.
     /// </summary>
     private bool WouldAdopt(Lineage lineage, Configuration configuration) =>
-        (_setup.IsClient || (Known is null && _acceptor is { Value: null, PreviousValue: null })) && !IsQuorate && QuorumLoss.IsQuorate(configuration, lineage, self: default, _peers);
+        (_setup.IsClient || (Known is null && _acceptor is { Value: null, PreviousValue: null })) && !IsQuorate
+            && QuorumLoss.IsQuorate(configuration, lineage, self: default, _peers);
 
     /// <summary>
     /// Whether this node accepts an install request. A peer cannot make this node leave a register that has a majority, or return to a register that it left
     /// to vote for a successor.
     /// </summary>
     private bool MayInstall(RegisterValue value, NodeId from) =>
-        MayStage(value.Lineage) || (value.Lineage.Incarnation != Lineage.Incarnation && TryPrepareSwitch(value.Lineage, value.Configuration, _peers.GetValueOrDefault(from)));
+        MayStage(value.Lineage)
+            || (value.Lineage.Incarnation != Lineage.Incarnation && TryPrepareSwitch(value.Lineage, value.Configuration, _peers.GetValueOrDefault(from)));
 
     /// <summary>Whether this node would vote in a register.</summary>
     private bool MayStage(Lineage lineage) => lineage.Incarnation == Lineage.Incarnation ? !VotesForSuccessor : WouldFollow(lineage);
@@ -239,8 +255,11 @@ internal sealed partial class AgreementEngine
         }
 
         var other = _peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { Configuration: { } configuration, Lineage: var lineage } }
-            && lineage.Incarnation != Lineage.Incarnation && lineage.Ordinal >= Lineage.Ordinal && QuorumLoss.IsQuorate(configuration, lineage, self: default, _peers));
-        return other is null ? null : $"{other.Address} and others use the {_setup.Name} {other.Notice!.Lineage}, which has its majority. This node has {Lineage}, which has none.";
+            && lineage.Incarnation != Lineage.Incarnation && lineage.Ordinal >= Lineage.Ordinal
+            && QuorumLoss.IsQuorate(configuration, lineage, self: default, _peers));
+        return other is null
+            ? null
+            : $"{other.Address} and others use the {_setup.Name} {other.Notice!.Lineage}, which has its majority. This node has {Lineage}, which has none.";
     }
 
     /// <summary>Records when this node got its current copy of the register, and the greatest height (version number) of the state that it has seen.</summary>

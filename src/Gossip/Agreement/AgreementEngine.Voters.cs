@@ -136,7 +136,9 @@ internal sealed partial class AgreementEngine
         register.Epoch > _followedEpoch.Epoch && (_followedEpoch.Id == Guid.Empty || register.Id == _followedEpoch.Id);
 
     /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
-    private bool NeedsPeriodicCheck => Configuration is null || IsVoter || (_shutdown is not null && !MayStop) || IsLeading || _lossMonitor.IsProven || _lossMonitor.IsFinal || _survey is not null || _recovery is not null;
+    private bool NeedsPeriodicCheck =>
+        Configuration is null || IsVoter || (_shutdown is not null && !MayStop) || IsLeading || _lossMonitor.IsProven || _lossMonitor.IsFinal
+            || _survey is not null || _recovery is not null;
 
     private void CheckRegister(long now)
     {
@@ -162,7 +164,9 @@ internal sealed partial class AgreementEngine
     private void CheckBootstrap(long now)
     {
         var isBound = _bootstrap.List is { } list && _acceptor.Register == new RegisterId(list.Id, 0);
-        var step = _voterSelection.OffersVote ? _bootstrap.Update(now, _peers.Values, isBound, out var voters, _proposer.IsReconfiguring) : _bootstrap.Update(now, _peers.Values, isBound: false, out voters);
+        var step = _voterSelection.OffersVote
+            ? _bootstrap.Update(now, _peers.Values, isBound, out var voters, _proposer.IsReconfiguring)
+            : _bootstrap.Update(now, _peers.Values, isBound: false, out voters);
         if (step == BootstrapStep.Bind && _voterSelection.OffersVote && !TryBind(now, _bootstrap.List!, _bootstrap.OwnVoterId, lost: default))
         {
             _bootstrap.Refuse("it has already voted on another list of bootstrap nodes");
@@ -231,7 +235,8 @@ internal sealed partial class AgreementEngine
     {
         if (IsVoter && !IsLeading && node == _proposer.Leader.Id && _proposer.LeaderSeenAt > _takeoverRequestedAt
             && _acceptor.Value?.State is { } state && _setup.Maintenance?.CoordinatorTimeout(state) is not null
-            && Configuration!.Acceptors.TakeWhile(voter => voter != _setup.Acceptor).All(voter => voter.Node == node || _peers.GetValueOrDefault(voter.Node)?.IsPresent != true))
+            && Configuration!.Acceptors.TakeWhile(voter => voter != _setup.Acceptor)
+                .All(voter => voter.Node == node || _peers.GetValueOrDefault(voter.Node)?.IsPresent != true))
         {
             _takeoverRequestedAt = now;
             _client.Change(now, InternalTicket, default, now + _setup.VoterTiming.Period.Ticks);

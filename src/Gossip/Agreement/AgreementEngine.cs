@@ -93,7 +93,9 @@ internal sealed partial class AgreementEngine
             var bootstrapList = ActiveBootstrap.OwnIndex >= 0 ? ActiveBootstrap.List!.Id : Guid.Empty;
             var offersVote = _voterSelection.OffersVote && !(HasLeftRegister && !_lossMonitor.IsFinal);
             var lostStoreEpoch = HasLostVoterStore ? Configuration!.Epoch : 0;
-            var isUnchanged = _notice is { } reported && reported.Lineage == Lineage && ReferenceEquals(reported.Configuration, configuration) && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch && reported.StoreObservations == _storeObserver.Observations;
+            var isUnchanged = _notice is { } reported && reported.Lineage == Lineage && ReferenceEquals(reported.Configuration, configuration)
+                && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
+                && reported.StoreObservations == _storeObserver.Observations;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
                 Store = _setup.Acceptor.Store,
@@ -116,7 +118,8 @@ internal sealed partial class AgreementEngine
         }
     }
 
-    public long NextDeadline => Math.Min(Math.Min(Math.Min(_proposer.NextDeadline, _client.NextDeadline), _nextCheck), Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline));
+    public long NextDeadline =>
+        Math.Min(Math.Min(Math.Min(_proposer.NextDeadline, _client.NextDeadline), _nextCheck), Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline));
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)
@@ -311,7 +314,8 @@ internal sealed partial class AgreementEngine
         if (!_voterSelection.HasStoreFailed && StoreObserver.FindWitness(_peers.Values, _setup) is { } witness)
         {
             _outbox.Events.Add(new AgreementEvent(AgreementEventKind.StoreSuperseded, $"{witness.Address}"));
-            OnStoreFailed(now, "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one");
+            OnStoreFailed(
+                now, "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one");
         }
     }
 
@@ -372,7 +376,9 @@ internal sealed partial class AgreementEngine
     }
 
     private static RegisterValue? Later(RegisterValue? one, RegisterValue? other) =>
-        one is null || (other is not null && (other.Lineage.Ordinal, other.Position.Revision).CompareTo((one.Lineage.Ordinal, one.Position.Revision)) > 0) ? other : one;
+        one is null || (other is not null && (other.Lineage.Ordinal, other.Position.Revision).CompareTo((one.Lineage.Ordinal, one.Position.Revision)) > 0)
+            ? other
+            : one;
 }
 
 /// <summary>Passes a request to an acceptor. See <see cref="Acceptor.Handle"/>.</summary>

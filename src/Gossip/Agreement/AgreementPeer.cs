@@ -31,7 +31,8 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
     /// Whether an acceptor of this member may be lost, even if that is not proven yet. A node with a new store can report the loss only after it has learned
     /// that its previous store was a voter.
     /// </summary>
-    public bool MayHaveLost(AcceptorId acceptor) => Notice is { } notice && (notice.Store != acceptor.Store || (Presence == PeerPresence.Left && !notice.IsDurable));
+    public bool MayHaveLost(AcceptorId acceptor) =>
+        Notice is { } notice && (notice.Store != acceptor.Store || (Presence == PeerPresence.Left && !notice.IsDurable));
 }
 
 /// <summary>The presence of a member.</summary>

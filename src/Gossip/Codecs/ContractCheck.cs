@@ -75,7 +75,8 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
     private static bool IsStack(Type type) =>
         type == typeof(Stack)
         || (type.IsGenericType && type.GetGenericTypeDefinition() is var generic
-            && (generic == typeof(Stack<>) || generic == typeof(ConcurrentStack<>) || generic == typeof(ImmutableStack<>) || generic == typeof(IImmutableStack<>)));
+            && (generic == typeof(Stack<>) || generic == typeof(ConcurrentStack<>) || generic == typeof(ImmutableStack<>)
+                || generic == typeof(IImmutableStack<>)));
 
     private static bool CanDeserialize(JsonPropertyInfo property) => property.Set is not null || property.AssociatedParameter is not null;
 
@@ -114,7 +115,11 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
             {
                 if (derived.TypeDiscriminator is null)
                 {
-                    throw CreateUnsupportedException(type, member, $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator. Add one: [JsonDerivedType(typeof({derived.DerivedType.Name}), \"{derived.DerivedType.Name}\")]");
+                    throw CreateUnsupportedException(
+                        type,
+                        member,
+                        $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator. Add one: "
+                        + $"[JsonDerivedType(typeof({derived.DerivedType.Name}), \"{derived.DerivedType.Name}\")]");
                 }
 
                 Check(derived.DerivedType, member);
@@ -122,7 +127,11 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
         }
         else if (type.IsAbstract)
         {
-            throw CreateUnsupportedException(type, member, "it is abstract, so the receiver cannot create it. List its derived types with [JsonDerivedType(typeof(…), \"…\")], or declare a concrete type instead");
+            throw CreateUnsupportedException(
+                type,
+                member,
+                "it is abstract, so the receiver cannot create it. "
+                + "List its derived types with [JsonDerivedType(typeof(…), \"…\")], or declare a concrete type instead");
         }
 
         if (type.IsAbstract)
@@ -130,21 +139,33 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
             return;
         }
 
-        if (info.CreateObject is null && info.ConstructorAttributeProvider is null && !info.Properties.Any(static property => property.AssociatedParameter is not null))
+        if (info.CreateObject is null && info.ConstructorAttributeProvider is null
+            && !info.Properties.Any(static property => property.AssociatedParameter is not null))
         {
-            throw CreateUnsupportedException(type, member, "it has no constructor that the receiver can call. Make a constructor public, or mark one with [JsonConstructor]");
+            throw CreateUnsupportedException(
+                type, member, "it has no constructor that the receiver can call. Make a constructor public, or mark one with [JsonConstructor]");
         }
 
         if (!info.Properties.Any(static property => CanDeserialize(property) || property.Get is null) && HasState(type))
         {
-            throw CreateUnsupportedException(type, member, "the receiver cannot set any of its members. Add setters to its properties, or add a [JsonConverter] to the type");
+            throw CreateUnsupportedException(
+                type, member, "the receiver cannot set any of its members. Add setters to its properties, or add a [JsonConverter] to the type");
         }
 
         if (HidesState(info))
         {
-            throw CreateUnsupportedException(type, member, "its properties do not contain all of its state. Send its text or its bytes, or copy what the receiver needs to a type of your own");
+            throw CreateUnsupportedException(
+                type,
+                member,
+                "its properties do not contain all of its state. Send its text or its bytes, or copy what the receiver needs to a type of your own");
         }
 
+        CheckProperties(info, member);
+    }
+
+    private void CheckProperties(JsonTypeInfo info, string? member)
+    {
+        var type = info.Type;
         foreach (var property in info.Properties)
         {
             if (property.Get is null)
@@ -159,7 +180,11 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
             }
             else if (!info.Options.IgnoreReadOnlyProperties && LostField.Find(info, property) is { } field)
             {
-                throw CreateUnsupportedException(type, member, $"{name} returns the field {field.Name}, which the receiver cannot set. Add a setter to {name}, or mark it with [JsonIgnore] if the receiver does not need it");
+                throw CreateUnsupportedException(
+                    type,
+                    member,
+                    $"{name} returns the field {field.Name}, which the receiver cannot set. "
+                    + $"Add a setter to {name}, or mark it with [JsonIgnore] if the receiver does not need it");
             }
         }
     }

@@ -38,7 +38,8 @@ internal static class LostField
         }
 
         var token = GetReturnedFieldToken(getter);
-        return token.Length > 0 && ResolveFieldToken(getter, token) is { } field && field.DeclaringType == type && !IsSetByMember(info, field, token) && !IsSetByConstructor(info, token) ? field : null;
+        return token.Length > 0 && ResolveFieldToken(getter, token) is { } field && field.DeclaringType == type && !IsSetByMember(info, field, token)
+            && !IsSetByConstructor(info, token) ? field : null;
     }
 
     /// <summary>Whether a getter returns a field rather than a computed value.</summary>
@@ -100,7 +101,8 @@ internal static class LostField
 
         var code = info.ConstructorAttributeProvider is ConstructorInfo constructor ? GetIL(constructor) : [];
         var tokenOffset = code.IndexOf(token);
-        return tokenOffset < 7 || tokenOffset != code.LastIndexOf(token) || code[(tokenOffset - 7)..tokenOffset] is not [LoadThis, NewObject, _, _, _, _, StoreField];
+        return tokenOffset < 7 || tokenOffset != code.LastIndexOf(token)
+            || code[(tokenOffset - 7)..tokenOffset] is not [LoadThis, NewObject, _, _, _, _, StoreField];
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "A method that was changed by trimming is accepted.")]
@@ -112,5 +114,6 @@ internal static class LostField
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The getter calls the method, so trimming keeps it.")]
     private static bool IsCopyMethod(MethodInfo getter, ReadOnlySpan<byte> token) =>
-        getter.Module.ResolveMethod(BitConverter.ToInt32(token), getter.DeclaringType!.GetGenericArguments(), null)?.Name is "AsReadOnly" or "ToArray" or "ToList";
+        getter.Module.ResolveMethod(BitConverter.ToInt32(token), getter.DeclaringType!.GetGenericArguments(), null)?.Name
+            is "AsReadOnly" or "ToArray" or "ToList";
 }

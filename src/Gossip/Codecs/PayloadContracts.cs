@@ -82,12 +82,16 @@ internal static class PayloadContracts
     private static Action<object, object?>? FindSetter(ICustomAttributeProvider? member) => member switch
     {
         PropertyInfo { SetMethod: not null } property => property.SetValue,
-        PropertyInfo property => property.DeclaringType?.GetField($"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } field ? field.SetValue : null,
+        PropertyInfo property =>
+            property.DeclaringType?.GetField($"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } field
+                ? field.SetValue
+                : null,
         FieldInfo field => field.SetValue,
         _ => null,
     };
 
     [DoesNotReturn]
     private static void ThrowDerived(Type declared, Type actual) => throw new PayloadException(
-        $"{actual} is sent as its base type {declared}, and would lose its other members. Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] to {declared.Name}, or register {actual.Name} and send the object as that type.");
+        $"{actual} is sent as its base type {declared}, and would lose its other members. "
+        + $"Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] to {declared.Name}, or register {actual.Name} and send the object as that type.");
 }

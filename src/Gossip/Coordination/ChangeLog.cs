@@ -46,7 +46,8 @@ internal sealed class ChangeLog
     public ChangeLog Trim(int availableBytes, Func<StoredEntry, bool> isCurrent)
     {
         var (bytes, count, startVersion) = (Bytes, 0, StartVersion);
-        while (count < _changes.Count && (_changes.Count - count > MaxCount || bytes > Math.Min(availableBytes, MaxBytes) || _changes[count].Version == startVersion))
+        while (count < _changes.Count
+            && (_changes.Count - count > MaxCount || bytes > Math.Min(availableBytes, MaxBytes) || _changes[count].Version == startVersion))
         {
             var change = _changes[count++];
             startVersion = change.Version; // changes of one version are dropped together

@@ -29,7 +29,8 @@ public sealed class LockLostException : GossipException
 public sealed class LockTermsException : GossipException
 {
     internal LockTermsException(string name, int permits, int others)
-        : base($"The lock '{name}' is requested with {permits} permits, but other requests for it specify {others}. Use the same number on all nodes.") => Name = name;
+        : base($"The lock '{name}' is requested with {permits} permits, but other requests for it specify {others}. Use the same number on all nodes.") =>
+        Name = name;
 
     /// <summary>The name of the lock.</summary>
     public string Name { get; }

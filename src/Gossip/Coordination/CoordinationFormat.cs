@@ -20,7 +20,8 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 
     public IRegisterState Empty { get; } = CoordinationState.Empty with { LocalLeaseTime = leaseTime };
 
-    public static byte[] Encode(CoordinationState state) => WireEncoding.Encode(state, Write, state.Locks.Bytes + state.Store.Bytes + state.Store.Log.Bytes + state.Unknown.Length + SizeHintMargin);
+    public static byte[] Encode(CoordinationState state) =>
+        WireEncoding.Encode(state, Write, state.Locks.Bytes + state.Store.Bytes + state.Store.Log.Bytes + state.Unknown.Length + SizeHintMargin);
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {
@@ -32,9 +33,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
     public static bool TryReadState(ReadOnlySpan<byte> bytes, out CoordinationState? state)
     {
         ulong version = 0, clock = 0, pause = 0, longest = 0, logStart = 0;
-        var builder = new CoordinationStateBuilder();
-        var unknown = default(UnknownFields);
-        var good = true;
+        var (builder, unknown, good) = (new CoordinationStateBuilder(), default(UnknownFields), true);
         var reader = new WireReader(bytes);
         while (good && reader.Next())
         {
@@ -74,7 +73,8 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
         }
 
         state = null;
-        if (!good || reader.Malformed || (version | logStart) > long.MaxValue || (clock | pause | longest) > long.MaxValue / 2 || builder.BuildLocks(isPaused: pause > 0) is not { } locks)
+        if (!good || reader.Malformed || (version | logStart) > long.MaxValue || (clock | pause | longest) > long.MaxValue / 2
+            || builder.BuildLocks(isPaused: pause > 0) is not { } locks)
         {
             return false;
         }

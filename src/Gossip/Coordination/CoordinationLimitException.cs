@@ -23,8 +23,11 @@ public sealed class CoordinationLimitException : GossipException
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         var size = Encoding.UTF8.GetByteCount(name);
-        return size > CoordinationLimits.MaxNameBytes ? throw new CoordinationLimitException($"The number of UTF-8 bytes in {subject}", size, CoordinationLimits.MaxNameBytes, "Use shorter text.")
-            : name.EnumerateRunes().Contains(Rune.ReplacementChar) ? throw new ArgumentException($"The text is not valid Unicode or contains U+FFFD, so it cannot be used as {subject}. Use different text.", nameof(name))
+        return size > CoordinationLimits.MaxNameBytes
+            ? throw new CoordinationLimitException($"The number of UTF-8 bytes in {subject}", size, CoordinationLimits.MaxNameBytes, "Use shorter text.")
+            : name.EnumerateRunes().Contains(Rune.ReplacementChar)
+                ? throw new ArgumentException(
+                    $"The text is not valid Unicode or contains U+FFFD, so it cannot be used as {subject}. Use different text.", nameof(name))
             : name;
     }
 }

@@ -16,7 +16,10 @@ internal sealed partial record CoordinationState
         var baseState = (Version == 0 || Locks.IsPaused) && change.Floor > Version ? StartAtVersion(change.Floor) : this;
         (var after, result) = change switch
         {
-            RenewLease renew => Locks.Leases.TryGetValue(renew.Lease, out var lease) ? (this, new CoordinationResult(CoordinationOutcome.Done, Version) { HeldLocks = [.. Locks.HeldBy(lease)] }) : WithResult(CoordinationOutcome.Ended),
+            RenewLease renew =>
+                Locks.Leases.TryGetValue(renew.Lease, out var lease)
+                    ? (this, new CoordinationResult(CoordinationOutcome.Done, Version) { HeldLocks = [.. Locks.HeldBy(lease)] })
+                    : WithResult(CoordinationOutcome.Ended),
             OpenLease open => baseState.Open(open),
             CloseLease close => baseState.EndLeases([close.Lease]).WithResult(),
             SetWatching watch => baseState.Watch(watch),
@@ -24,7 +27,8 @@ internal sealed partial record CoordinationState
             ReleaseLock release => baseState.Release(release),
             WriteStore write => baseState.Write(write),
             AdvanceTime time => baseState.Advance(time).WithResult(),
-            RestoreState restore => Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),
+            RestoreState restore =>
+                Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),
             _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Not an operation."),
         };
         return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after.TrimChangeLog();

@@ -50,12 +50,14 @@ internal sealed class CoordinationStateBuilder
 
     public StoreEntries BuildStore(long logStart)
     {
-        var changes = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = Entries.GetValueOrDefault(item.Change.Key) } : item.Change).ToImmutableList();
+        var changes = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = Entries.GetValueOrDefault(item.Change.Key) } : item.Change)
+            .ToImmutableList();
         var replacedBytes = Changes.Sum(static item => item.Change.Entry?.Value.Length ?? 0);
         return StoreEntries.Empty with
         {
             Entries = Entries.Values.ToImmutableSortedSet(StoredEntry.ByKey),
-            Expiring = [.. Entries.Values.Where(static entry => entry.Expires > TimeSpan.Zero).Select(static entry => new EntryIndexKey(entry.Expires.Ticks, entry.Key))],
+            Expiring = [.. Entries.Values.Where(static entry => entry.Expires > TimeSpan.Zero)
+                .Select(static entry => new EntryIndexKey(entry.Expires.Ticks, entry.Key))],
             Bound = [.. Entries.Values.Where(static entry => entry.BoundTo > 0).Select(static entry => new EntryIndexKey(entry.BoundTo, entry.Key))],
             Bytes = Entries.Values.Sum(StoreEntries.SizeOf),
             Log = new ChangeLog(logStart, changes, changes.Sum(ChangeLog.SizeOf) + replacedBytes),

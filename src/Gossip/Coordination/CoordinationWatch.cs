@@ -9,7 +9,8 @@ internal static class CoordinationWatch
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Returns the state as soon as it can be read, and then each new state that the node learns of.</summary>
-    public static async IAsyncEnumerable<CoordinationState> WatchAsync(this ICoordinationNode node, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<CoordinationState> WatchAsync(
+        this ICoordinationNode node, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await node.WaitForViewAsync(static _ => true, cancellationToken).ConfigureAwait(false);
         while (!await IsAvailableAsync(node, cancellationToken).ConfigureAwait(false))

@@ -76,7 +76,8 @@ internal static class EditFormat
         var good = TryRead(bytes, out Fields fields) && (fields.TimeToLive | fields.BoundTo) <= long.MaxValue / 2; // so that clock + TTL cannot overflow
         edit = (Kind)fields.Kind switch
         {
-            Kind.Set when good => new SetEntry(fields.Key, (PayloadKind)fields.ValueKind, fields.Value, TimeSpan.FromTicks((long)fields.TimeToLive), (long)fields.BoundTo),
+            Kind.Set when good =>
+                new SetEntry(fields.Key, (PayloadKind)fields.ValueKind, fields.Value, TimeSpan.FromTicks((long)fields.TimeToLive), (long)fields.BoundTo),
             Kind.Delete when good => new DeleteEntry(fields.Key),
             Kind.Add when good => new AddToEntry(fields.Key, (long)fields.Number),
             _ => null!,

@@ -235,7 +235,8 @@ internal static class OperationFormat
                     conditions.Add(condition);
                     break;
                 case EditField:
-                    good = EditFormat.TryRead(reader.Bytes, out StoreEdit edit) && edits.Count < CoordinationLimits.MaxEdits && !edits.Any(other => other.Key == edit.Key);
+                    good = EditFormat.TryRead(reader.Bytes, out StoreEdit edit) && edits.Count < CoordinationLimits.MaxEdits
+                        && !edits.Any(other => other.Key == edit.Key);
                     edits.Add(edit);
                     break;
                 case ExpiredLeaseField:
@@ -268,7 +269,8 @@ internal static class OperationFormat
             Kind.Renew => new RenewLease((long)lease),
             Kind.Close => new CloseLease((long)lease),
             Kind.Watch => new SetWatching((long)lease, watches),
-            Kind.Request when name.Length > 0 && permits is > 0 and <= CoordinationLimits.MaxPermits => new RequestLock((long)lease, (long)request, name, terms, waits),
+            Kind.Request when name.Length > 0 && permits is > 0 and <= CoordinationLimits.MaxPermits =>
+                new RequestLock((long)lease, (long)request, name, terms, waits),
             Kind.Release => new ReleaseLock((long)lease, (long)request, next),
             Kind.Write => new WriteStore(conditions.ToImmutable(), edits.ToImmutable()),
             Kind.AdvanceTime => new AdvanceTime(expiredLeases.ToImmutable(), span, endsPause),

@@ -17,7 +17,8 @@ internal static class SeedEndpoints
     public static List<NodeEndpoint> SelectUnknown(IReadOnlyList<NodeEndpoint> endpoints, NodeEndpoint self, Func<NodeEndpoint, bool> isKnown)
     {
         List<NodeEndpoint> known = [.. endpoints.Where(endpoint =>
-            endpoint.SharesAddressWith(self) || (endpoint.Address == DebianHostnameAddress && endpoint.Port == self.Port && !self.IsLoopback) || isKnown(endpoint))];
+            endpoint.SharesAddressWith(self) || (endpoint.Address == DebianHostnameAddress && endpoint.Port == self.Port && !self.IsLoopback)
+                || isKnown(endpoint))];
         return [.. endpoints.Where(endpoint => !known.Contains(endpoint) && !known.Exists(other => AreLoopbackCounterparts(endpoint, other)))];
     }
 

@@ -22,7 +22,9 @@ internal sealed class FileSeeds(string path) : ISeedProvider
             {
                 if (file.Length > MaxBytes)
                 {
-                    throw new IOException(string.Create(CultureInfo.InvariantCulture, $"the file has more than {MaxBytes} bytes, too many for a list of seeds. Correct its path"));
+                    throw new IOException(
+                        string.Create(
+                            CultureInfo.InvariantCulture, $"the file has more than {MaxBytes} bytes, too many for a list of seeds. Correct its path"));
                 }
 
                 var bytes = new byte[file.Length];

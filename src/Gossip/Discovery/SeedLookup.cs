@@ -21,7 +21,11 @@ internal static class SeedLookup
         }
 
         var client = new DnsClient(() => SystemDns.Read() with { Servers = servers }, time, randomSeed);
-        return new SeedResolver((host, cancellationToken) => IsLocalhost(host) ? System.Net.Dns.GetHostAddressesAsync(host, cancellationToken) : client.FindHostAsync(host, cancellationToken), client.FindServiceAsync);
+        return new SeedResolver(
+            (host, cancellationToken) =>
+                IsLocalhost(host)
+                    ? System.Net.Dns.GetHostAddressesAsync(host, cancellationToken)
+                    : client.FindHostAsync(host, cancellationToken), client.FindServiceAsync);
     }
 
     /// <summary>Whether a host name always means this machine, so that no DNS server is asked for it (RFC 6761 §6.3).</summary>

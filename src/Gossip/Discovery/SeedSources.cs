@@ -152,7 +152,8 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
         public string? Problem { get; set; }
 
         /// <summary>The seeds that the last call to <see cref="NextBatch"/> left out, because the list is longer than <see cref="MaxSeeds"/>.</summary>
-        public IEnumerable<string> DeferredSeeds => Seeds.Length <= MaxSeeds ? [] : Seeds.Skip(_next % Seeds.Length).Concat(Seeds).Take(Seeds.Length - MaxSeeds);
+        public IEnumerable<string> DeferredSeeds =>
+            Seeds.Length <= MaxSeeds ? [] : Seeds.Skip(_next % Seeds.Length).Concat(Seeds).Take(Seeds.Length - MaxSeeds);
 
         /// <summary>Gets all seeds, or the next <see cref="MaxSeeds"/> of a longer list.</summary>
         public IEnumerable<string> NextBatch()

@@ -68,7 +68,10 @@ internal sealed class PacketComposer(EngineContext context)
     /// <summary>Sends a reply the same way that the request arrived: as a datagram, or on the request's connection.</summary>
     public void Reply(ref WireWriter writer, in PacketSource source, Member? sender)
     {
-        writer.Overwrite(PacketHeader.VersionOffset, sender is not null ? context.VersionFor(sender) : context.Options.Versions.Contains(context.LastReceivedVersion) ? context.LastReceivedVersion : context.Version);
+        writer.Overwrite(
+            PacketHeader.VersionOffset,
+            sender is not null ? context.VersionFor(sender)
+                : context.Options.Versions.Contains(context.LastReceivedVersion) ? context.LastReceivedVersion : context.Version);
 
         if (source.IsStream)
         {

@@ -15,8 +15,14 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
         if (configuration?.GetSection(GossipOptions.SectionName) is { } section)
         {
             // A host creates the options twice, once to validate them and once for the node. Warnings are logged only once.
-            GossipConfiguration.Bind(options, section, Interlocked.Exchange(ref _isLogged, true) ? static () => null : getLoggerFactory, GossipConfiguration.WarnOfUnknownListenerKeys);
-            options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), isAddedByHost: true)); // picks up seeds that a configuration reload adds
+            GossipConfiguration.Bind(
+                options,
+                section,
+                Interlocked.Exchange(ref _isLogged, true) ? static () => null : getLoggerFactory,
+                GossipConfiguration.WarnOfUnknownListenerKeys);
+
+            // Picks up seeds that a configuration reload adds.
+            options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), isAddedByHost: true));
         }
     }
 }

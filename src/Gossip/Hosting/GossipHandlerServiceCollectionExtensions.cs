@@ -20,7 +20,8 @@ public static class GossipHandlerServiceCollectionExtensions
     /// <remarks>If the message type is not registered or already has a handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
     public static IServiceCollection AddGossipHandler<
         TMessage,
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(this IServiceCollection services, HandlerOptions? options = null)
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+            this IServiceCollection services, HandlerOptions? options = null)
         where THandler : class, IMessageHandler<TMessage>
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -53,7 +54,8 @@ public static class GossipHandlerServiceCollectionExtensions
     public static IServiceCollection AddGossipRequestHandler<
         TRequest,
         TReply,
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(this IServiceCollection services, HandlerOptions? options = null)
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+            this IServiceCollection services, HandlerOptions? options = null)
         where THandler : class, IRequestHandler<TRequest, TReply>
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -70,7 +70,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             : HealthCheckResult.Healthy(summary, data);
 
         async ValueTask<HealthCheckResult?> CheckQuorumAsync(string subject, TableStatus status) =>
-            !status.HasQuorum && status.IsWaitingForNodes && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false)
+            !status.HasQuorum && status.IsWaitingForNodes
+                && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false)
                 ? HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data)
             : !status.HasQuorum ? context.Failed($"{subject} has no quorum. {status.Diagnosis}", data: data)
             : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded($"{subject} is missing a voter. {status.Diagnosis}", data: data)

@@ -7,7 +7,8 @@ namespace Gossip.Hosting;
 /// <param name="stopAsync">Stops that component. Null if the component never has to stop before the host's web server.</param>
 internal sealed class ExternalLifecycle(Func<IServiceProvider, CancellationToken, Task>? stopAsync)
 {
-    public Task StopAsync(IServiceProvider services, CancellationToken cancellationToken) => stopAsync?.Invoke(services, cancellationToken) ?? Task.CompletedTask;
+    public Task StopAsync(IServiceProvider services, CancellationToken cancellationToken) =>
+        stopAsync?.Invoke(services, cancellationToken) ?? Task.CompletedTask;
 }
 
 /// <summary>Starts and stops the node with the host, unless another component does.</summary>

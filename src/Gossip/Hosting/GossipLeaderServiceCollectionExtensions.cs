@@ -35,7 +35,8 @@ public static class GossipLeaderServiceCollectionExtensions
     /// </code>
     /// </example>
     public static IServiceCollection AddGossipLeaderService<
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(this IServiceCollection services, string name, LeadOptions? options = null)
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
+            this IServiceCollection services, string name, LeadOptions? options = null)
         where TService : class, IHostedService
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -111,7 +111,8 @@ public static class GossipServiceCollectionExtensions
     /// <param name="configure">Sets options in code, after they are read from configuration. Default: none.</param>
     /// <returns>The service collection.</returns>
     [Obsolete("Use AddGossip.")]
-    public static IServiceCollection AddGossipCluster(this IServiceCollection services, Action<GossipOptions>? configure = null) => services.AddGossip(configure);
+    public static IServiceCollection AddGossipCluster(this IServiceCollection services, Action<GossipOptions>? configure = null) =>
+        services.AddGossip(configure);
 
     private static void AddNode(IServiceCollection services, Action<GossipOptions>? configure)
     {

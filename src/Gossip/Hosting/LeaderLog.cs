@@ -11,6 +11,9 @@ internal static partial class LeaderLog
     [LoggerMessage(502, LogLevel.Information, "This node does not lead '{Name}' any more. {Service} has ended.")]
     public static partial void Ended(ILogger logger, string name, string service);
 
-    [LoggerMessage(503, LogLevel.Error, "{Service} failed, so this node released the leadership of '{Name}'. Another node can take over. This node tries again in {Pause}.")]
+    [LoggerMessage(
+        503,
+        LogLevel.Error,
+        "{Service} failed, so this node released the leadership of '{Name}'. Another node can take over. This node tries again in {Pause}.")]
     public static partial void Failed(ILogger logger, string service, string name, TimeSpan pause, Exception error);
 }

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Hosting;
 
 /// <summary>Runs a service while this node is the leader of an election. The service gets a new scope each time the node becomes the leader.</summary>
-internal sealed class LeaderService<TService>(GossipLocks locks, IServiceScopeFactory scopes, ILoggerFactory loggers, TimeProvider time, string name, LeadOptions? options) : BackgroundService, IHostedLifecycleService
+internal sealed class LeaderService<TService>(
+    GossipLocks locks, IServiceScopeFactory scopes, ILoggerFactory loggers, TimeProvider time, string name, LeadOptions? options)
+        : BackgroundService, IHostedLifecycleService
     where TService : class, IHostedService
 {
     /// <summary>How long this node stays out of the election after the service fails, so that another node can take over.</summary>

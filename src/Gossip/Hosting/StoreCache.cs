@@ -18,7 +18,8 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
     /// <summary>The lifetime of an entry for which no expiration is set. The store is small, so entries that never expire would fill it.</summary>
     private static readonly TimeSpan DefaultLifetime = TimeSpan.FromHours(1);
 
-    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) => (await GetAndRefreshAsync(key, token).ConfigureAwait(false))?.ToArray();
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
+        (await GetAndRefreshAsync(key, token).ConfigureAwait(false))?.ToArray();
 
     public Task RefreshAsync(string key, CancellationToken token = default) => GetAndRefreshAsync(key, token);
 
@@ -29,7 +30,8 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
         var now = time.GetUtcNow();
-        var absoluteExpiration = options.AbsoluteExpirationRelativeToNow is { } relativeExpiration ? now + (relativeExpiration < GossipStore.MaxTimeToLive ? relativeExpiration : GossipStore.MaxTimeToLive)
+        var absoluteExpiration = options.AbsoluteExpirationRelativeToNow is { } relativeExpiration
+            ? now + (relativeExpiration < GossipStore.MaxTimeToLive ? relativeExpiration : GossipStore.MaxTimeToLive)
             : options.AbsoluteExpiration ?? (options.SlidingExpiration is null ? now + DefaultLifetime : default);
         return absoluteExpiration != default && absoluteExpiration <= now
             ? throw new ArgumentOutOfRangeException(nameof(options), absoluteExpiration, "The absolute expiration must be in the future.")
@@ -73,7 +75,8 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         return value;
     }
 
-    private Task<StoreEntry?> WriteAsync(string key, ReadOnlyMemory<byte> value, TimeSpan sliding, long absoluteExpiration, long? ifVersion, CancellationToken token)
+    private Task<StoreEntry?> WriteAsync(
+        string key, ReadOnlyMemory<byte> value, TimeSpan sliding, long absoluteExpiration, long? ifVersion, CancellationToken token)
     {
         var now = time.GetUtcNow().Ticks;
         var remainingTicks = absoluteExpiration == 0 ? sliding.Ticks : absoluteExpiration - now;

@@ -111,7 +111,8 @@ public sealed partial class GossipMessaging
     /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
     /// <exception cref="MessageTypeException">A type is not registered, or the type of the request already has a request handler.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
-    public IDisposable HandleRequest<TRequest, TReply>(Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null)
+    public IDisposable HandleRequest<TRequest, TReply>(
+        Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
         _ = _types.NumberOf<TReply>();

@@ -42,15 +42,18 @@ public sealed partial class GossipMessaging
     {
         return instruments.MeasureAsync(() => SendUnmeasuredAsync(target, type, payload, options, cancellationToken), ErrorOf, "send", type, payload.Size);
 
-        static string? ErrorOf(SendResult result) => result.Succeeded || result.IsEmpty ? null : result.Targets.First(static target => !target.Succeeded).Outcome.ToString();
+        static string? ErrorOf(SendResult result) =>
+            result.Succeeded || result.IsEmpty ? null : result.Targets.First(static target => !target.Succeeded).Outcome.ToString();
     }
 
-    private ValueTask<SendResult> SendUnmeasuredAsync(Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
+    private ValueTask<SendResult> SendUnmeasuredAsync(
+        Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
         _outbound.IsEmpty
             ? _sender.SendAsync(target, type, payload, options, cancellationToken)
             : SendThroughMiddlewareAsync(target, type, payload, options, cancellationToken);
 
-    private async ValueTask<SendResult> SendThroughMiddlewareAsync(Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private async ValueTask<SendResult> SendThroughMiddlewareAsync(
+        Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var message = new OutboundMessage
         {
@@ -63,7 +66,9 @@ public sealed partial class GossipMessaging
             Timeout = options.Timeout,
         };
         var result = await _outbound.RunAsync(message, SendAsync, cancellationToken).ConfigureAwait(false);
-        return result.Result ?? throw new InvalidOperationException("An outbound middleware returned no SendResult for a message. Return the result of next, or an OutboundResult with a SendResult.");
+        return result.Result
+            ?? throw new InvalidOperationException(
+                "An outbound middleware returned no SendResult for a message. Return the result of next, or an OutboundResult with a SendResult.");
 
         async ValueTask<OutboundResult> SendAsync(OutboundMessage message, CancellationToken token) => new(await _sender.SendAsync(
             message.Target,
@@ -80,7 +85,12 @@ public sealed partial class GossipMessaging
 
     private Task<MessagePayload> RequestMeasuredAsync(
         MessagingInstruments instruments, NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
-        instruments.MeasureAsync(() => new ValueTask<MessagePayload>(RequestUnmeasuredAsync(to, type, payload, options, cancellationToken)), static _ => null, "request", type, payload.Size).AsTask();
+        instruments.MeasureAsync(
+            () => new ValueTask<MessagePayload>(RequestUnmeasuredAsync(to, type, payload, options, cancellationToken)),
+            static _ => null,
+            "request",
+            type,
+            payload.Size).AsTask();
 
     private async Task<MessagePayload> RequestUnmeasuredAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)

@@ -52,12 +52,14 @@ public sealed partial class GossipMessaging
         _lanes = new LaneTable(host, Counters, _backgroundWork, options);
         _pending = new PendingDeliveries(host, transmitter, formats, Counters, options.MaxPending, options.SendQueue);
         var maxMessageSize = options.MessageSizeLimit;
-        var parts = new PartSender((to, type, payload, requestOptions, token) => _sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
+        var parts = new PartSender(
+            (to, type, payload, requestOptions, token) => _sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         _handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)), options: null);
         _invocation = new HandlerInvocation(host, _handlers, _pipeline, compression, parts, maxMessageSize, Counters);
         _dispatcher = new HandlerDispatcher(options, host.TimeProvider, _invocation.RunAsync);
-        _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, host.TimeProvider, _invocation.RunAsync);
+        _libraryDispatcher = new HandlerDispatcher(
+            new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, host.TimeProvider, _invocation.RunAsync);
         _intake = _lanes.Intake = new MessageIntake(host, types, _handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         var legacy = new LegacyReceiver(host, windows, _dispatcher, _invocation, _intake, _pending, _parts, _backgroundWork, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), legacy, windows, _intake, Counters);
@@ -298,13 +300,15 @@ public sealed partial class GossipMessaging
     }
 
     /// <summary>Adds a handler for any message type number, including the numbers reserved for the library.</summary>
-    internal IDisposable AddHandler(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null) => _handlers.Add(type, verb, handler, options);
+    internal IDisposable AddHandler(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null) =>
+        _handlers.Add(type, verb, handler, options);
 
     /// <summary>
     /// Sends one of the library's own requests, and retries until the member answers or the timeout expires. The request bypasses the middleware, which is
     /// only for application messages.
     /// </summary>
-    internal Task<(NodeInstance Target, Answer Answer)> SendLibraryRequestAsync(NodeId to, int type, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
+    internal Task<(NodeInstance Target, Answer Answer)> SendLibraryRequestAsync(
+        NodeId to, int type, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
         ThrowIfStopping();
         return _sender.RequestWithRetryAsync(to, type, payload, new RequestOptions { Timeout = timeout }, cancellationToken);
@@ -350,7 +354,9 @@ public sealed partial class GossipMessaging
         }
 
         _lanes.SendRemaining();
-        await _backgroundWork.WhenIdle().WaitAsync(FinalAnswersTimeout, _host.TimeProvider, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // other threads may still be sending answers
+        await _backgroundWork.WhenIdle()
+            .WaitAsync(FinalAnswersTimeout, _host.TimeProvider, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // other threads may still be sending answers
         _stopped = true;
         _invocation.Stop();
         _lanes.Close();

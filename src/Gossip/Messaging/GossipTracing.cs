@@ -47,7 +47,8 @@ internal static class GossipTracing
 
         var carrier = headers is null ? new(StringComparer.Ordinal) : new Dictionary<string, string>(headers, StringComparer.Ordinal);
         DistributedContextPropagator.Current.Inject(activity, carrier, static (carrier, key, value) => ((Dictionary<string, string>)carrier!)[key] = value);
-        if (MessageLimits.HeaderBytes(carrier) - MessageLimits.MaxHeaderBytes is > 0 and var excess && carrier.Remove(Baggage, out var baggage) && TruncateBaggage(baggage, baggage.Length - excess) is { } truncated)
+        if (MessageLimits.HeaderBytes(carrier) - MessageLimits.MaxHeaderBytes is > 0 and var excess && carrier.Remove(Baggage, out var baggage)
+            && TruncateBaggage(baggage, baggage.Length - excess) is { } truncated)
         {
             carrier[Baggage] = truncated;
         }
@@ -113,5 +114,6 @@ internal static class GossipTracing
         .SetTag("messaging.operation.name", activity.OperationName[NamePrefix.Length..])
         .SetTag("gossip.message.type", type);
 
-    private static void Fail(Activity? activity, string? type, string? description) => activity?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, description);
+    private static void Fail(Activity? activity, string? type, string? description) =>
+        activity?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, description);
 }

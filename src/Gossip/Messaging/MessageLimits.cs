@@ -66,7 +66,8 @@ internal static class MessageLimits
         if (payload.Size > (limit?.Bytes ?? MaxPayloadSize))
         {
             throw new MessageTooLargeException(limit is null
-                ? $"The payload has {payload.Size} bytes. At most {MaxPayloadSize} are allowed for best-effort messages and publications. Send it reliably to members or as a request, or use a stream."
+                ? $"The payload has {payload.Size} bytes. At most {MaxPayloadSize} are allowed for best-effort messages and publications. "
+                    + "Send it reliably to members or as a request, or use a stream."
                 : $"The payload has {payload.Size} bytes, but {limit}. Raise that option on all nodes, or use a stream.");
         }
     }

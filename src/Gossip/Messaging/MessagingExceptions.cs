@@ -58,7 +58,8 @@ public sealed class RemoteHandlerException : RequestException
 public sealed class NoHandlerException : RequestException
 {
     internal NoHandlerException(NodeInstance target, int type)
-        : base(target, $"{target} has no request handler for message type {type}. Add the handler before that node starts, and check the type number.") => Type = type;
+        : base(target, $"{target} has no request handler for message type {type}. Add the handler before that node starts, and check the type number.") =>
+        Type = type;
 
     internal NoHandlerException(NodeInstance target, int type, string verb)
         : base(target, $"{target} has no {verb} handler for type {type}. Add the handler before that node starts, and check the type number.") => Type = type;

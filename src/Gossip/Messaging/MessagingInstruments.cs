@@ -14,8 +14,10 @@ internal sealed class MessagingInstruments
     public const string TypeTag = "gossip.message.type";
     public const string TopicTag = "messaging.destination.name";
 
-    private static readonly InstrumentAdvice<double> Durations = new() { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] };
-    private static readonly InstrumentAdvice<long> Sizes = new() { HistogramBucketBoundaries = [64, 256, 1024, 4096, 16384, 65536, 262144, 1048576, 4194304, 33554432] };
+    private static readonly InstrumentAdvice<double> Durations =
+        new() { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] };
+    private static readonly InstrumentAdvice<long> Sizes =
+        new() { HistogramBucketBoundaries = [64, 256, 1024, 4096, 16384, 65536, 262144, 1048576, 4194304, 33554432] };
 
     private readonly IMessagingHost _host;
     private readonly Histogram<double> _operations;
@@ -28,8 +30,15 @@ internal sealed class MessagingInstruments
     public MessagingInstruments(Meter meter, IMessagingHost host, MessageTypeRegistry types)
     {
         _host = host;
-        _types = new LabelSet<int>(number => types.Find(number)?.Name ?? (number == TopicMessage.Publication ? nameof(TopicMessage.Publication) : number.ToString(CultureInfo.InvariantCulture)));
-        _operations = meter.CreateHistogram("messaging.client.operation.duration", "s", "Time from the start of a send, request or publication until its acknowledgement or reply.", tags: null, Durations);
+        _types = new LabelSet<int>(
+            number => types.Find(number)?.Name
+                ?? (number == TopicMessage.Publication ? nameof(TopicMessage.Publication) : number.ToString(CultureInfo.InvariantCulture)));
+        _operations = meter.CreateHistogram(
+            "messaging.client.operation.duration",
+            "s",
+            "Time from the start of a send, request or publication until its acknowledgement or reply.",
+            tags: null,
+            Durations);
         _handlers = meter.CreateHistogram("messaging.process.duration", "s", "Time that handlers took, with their middleware.", tags: null, Durations);
         _sizes = meter.CreateHistogram("gossip.message.size", "By", "Payloads of sent and received messages.", tags: null, Sizes);
     }

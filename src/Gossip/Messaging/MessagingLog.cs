@@ -10,17 +10,23 @@ internal static partial class MessagingLog
     [LoggerMessage(401, LogLevel.Debug, "A malformed {Kind} from {Sender} was dropped.")]
     public static partial void Malformed(this ILogger logger, Wire.MessageKind kind, NodeInstance sender);
 
-    [LoggerMessage(402, LogLevel.Information, "Stopped with {Handlers} running handlers and {Pending} unanswered sends. The sends are reported as timed out. To allow more time, raise GossipOptions.StopTimeout.")]
+    [LoggerMessage(
+        402,
+        LogLevel.Information,
+        "Stopped with {Handlers} running handlers and {Pending} unanswered sends. The sends are reported as timed out. "
+            + "To allow more time, raise GossipOptions.StopTimeout.")]
     public static partial void DrainTimedOut(this ILogger logger, int handlers, int pending);
 
     [LoggerMessage(403, LogLevel.Error, "Could not send an acknowledgement or a reply. The sender will retry or time out.")]
     public static partial void AnswerFailed(this ILogger logger, Exception exception);
 
     [LoggerMessage(EventId = 404, Message = "{Verb} of type {Type} (id {Id}) from {Sender} with {Size} bytes was handled in {Milliseconds:F1} ms.")]
-    public static partial void Handled(this ILogger logger, LogLevel level, MessageVerb verb, int type, ulong id, NodeInstance sender, int size, double milliseconds);
+    public static partial void Handled(
+        this ILogger logger, LogLevel level, MessageVerb verb, int type, ulong id, NodeInstance sender, int size, double milliseconds);
 
     [LoggerMessage(405, LogLevel.Warning, "{Verb} of type {Type} (id {Id}) from {Sender} with {Size} bytes failed after {Milliseconds:F1} ms.")]
-    public static partial void NotHandled(this ILogger logger, MessageVerb verb, int type, ulong id, NodeInstance sender, int size, double milliseconds, Exception error);
+    public static partial void NotHandled(
+        this ILogger logger, MessageVerb verb, int type, ulong id, NodeInstance sender, int size, double milliseconds, Exception error);
 
     [LoggerMessage(406, LogLevel.Warning, "Could not send a message to {Target}. The node retries.")]
     public static partial void TransmissionFailed(this ILogger logger, NodeInstance target, Exception exception);

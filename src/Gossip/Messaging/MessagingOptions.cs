@@ -108,7 +108,8 @@ public sealed class MessagingOptions
     internal int HandlerThreads => _handlerConcurrency ?? Math.Max(MessageLimits.MinHandlerThreads, 2 * Environment.ProcessorCount);
 
     /// <summary>The largest message that this node can handle.</summary>
-    internal SizeLimit MessageSizeLimit => HandlerBytes < MaxMessageBytes ? new SizeLimit((int)HandlerBytes, nameof(HandlerBytes)) : new SizeLimit(MaxMessageBytes, nameof(MaxMessageBytes));
+    internal SizeLimit MessageSizeLimit =>
+        HandlerBytes < MaxMessageBytes ? new SizeLimit((int)HandlerBytes, nameof(HandlerBytes)) : new SizeLimit(MaxMessageBytes, nameof(MaxMessageBytes));
 
     internal MessagingOptions Validate()
     {
@@ -140,10 +141,12 @@ public sealed class MessagingOptions
         HashSet<int> ids = [];
         foreach (var compressor in Compressors)
         {
-            if (compressor is null || compressor.Id is <= PayloadCompression.None or > byte.MaxValue || (compressor.Id == BrotliCompressor.BrotliId && compressor is not BrotliCompressor) || !ids.Add(compressor.Id))
+            if (compressor is null || compressor.Id is <= PayloadCompression.None or > byte.MaxValue
+                || (compressor.Id == BrotliCompressor.BrotliId && compressor is not BrotliCompressor) || !ids.Add(compressor.Id))
             {
                 throw new ArgumentException(
-                    $"{nameof(Compressors)} has a null, duplicate or wrongly numbered entry (name '{compressor?.Name}', number {compressor?.Id}). Add each compressor once, and number custom compressors from 64 to {byte.MaxValue}.");
+                    $"{nameof(Compressors)} has a null, duplicate or wrongly numbered entry (name '{compressor?.Name}', number {compressor?.Id}). "
+                    + $"Add each compressor once, and number custom compressors from 64 to {byte.MaxValue}.");
             }
         }
     }

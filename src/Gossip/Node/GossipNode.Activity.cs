@@ -20,9 +20,12 @@ public sealed partial class GossipNode
             return NodeActivity.Capture(this);
         }
 
-        var (_, answer) = await Messages.SendLibraryRequestAsync(id, ActivityMessageType, MessagePayload.Empty, ActivityTimeout, cancellationToken).ConfigureAwait(false);
+        var (_, answer) = await Messages.SendLibraryRequestAsync(id, ActivityMessageType, MessagePayload.Empty, ActivityTimeout, cancellationToken)
+            .ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled ? NodeActivity.Read(answer.Reply.Encoded.Span) : null;
     }
 
-    private void AddActivityHandler() => Messages.AddHandler(ActivityMessageType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(NodeActivity.Capture(this).Encode())));
+    private void AddActivityHandler() =>
+        Messages.AddHandler(ActivityMessageType, MessageVerb.Request, (_, _) =>
+            ValueTask.FromResult(MessagePayload.FromBytes(NodeActivity.Capture(this).Encode())));
 }

@@ -31,8 +31,10 @@ public sealed partial class GossipNode : ICoordinationNode
     /// </summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table, or does not take part in the lock store.</exception>
-    public TableRecovery CoordinationRecovery => new(Runtime.Coordination is not { } coordination ? throw CreateNoTableException() : coordination.Host?.Agreement
-        ?? throw new InvalidOperationException("This node takes no part in the lock store, so it has nothing to recover. Call this on a node that has used Locks or Store."));
+    public TableRecovery CoordinationRecovery => new(
+        Runtime.Coordination is not { } coordination ? throw CreateNoTableException() : coordination.Host?.Agreement
+        ?? throw new InvalidOperationException(
+            "This node takes no part in the lock store, so it has nothing to recover. Call this on a node that has used Locks or Store."));
 
     /// <summary>
     /// Gets the status of the voters for <see cref="Locks"/> and <see cref="Store"/> as this node knows it, without contacting other nodes. The table has

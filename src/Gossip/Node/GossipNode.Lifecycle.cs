@@ -214,8 +214,12 @@ public sealed partial class GossipNode
             {
                 using var start = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
                 var storedId = await SharingViolation.RetryAsync(() => StoreOwner.Find(_options), _time, start.Token).ConfigureAwait(false);
-                var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, _options.Tls is { } tls ? new TlsLinks(tls, _logger) : null, _time, start.Token).ConfigureAwait(false);
-                var runtime = new NodeRuntime(_options, storedId, plan, Messages, Streams, Keys, _time, _logger, RandomSeed, onFailed: () => _ = Task.Run(() => StopAsync())) { Instruments = Metrics.Registers };
+                var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, _logger) : null;
+                var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, tlsLinks, _time, start.Token).ConfigureAwait(false);
+                var runtime = new NodeRuntime(_options, storedId, plan, Messages, Streams, Keys, _time, _logger, RandomSeed, onFailed: StopInBackground)
+                {
+                    Instruments = Metrics.Registers,
+                };
                 runtime.Probes.Answered = Metrics.OnProbe;
                 Volatile.Write(ref _runtime, runtime);
                 _runtimeCreated.TrySetResult(runtime);
@@ -254,6 +258,8 @@ public sealed partial class GossipNode
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task OpenAsync(CancellationToken cancellationToken = default) => StartAsync(cancellationToken);
 
+    private void StopInBackground() => _ = Task.Run(() => StopAsync());
+
     /// <summary>
     /// Drains running work and leaves the cluster. Leaving has its own timeout, so a hanging handler cannot use up the time that leaving needs.
     /// </summary>
@@ -269,7 +275,10 @@ public sealed partial class GossipNode
                 await runtime.AnnounceLeavingAsync(CancellationToken.None).ConfigureAwait(false);
             }
 
-            await Task.WhenAll(Messages.DrainAsync(drain.Token), Streams.DrainAsync(drain.Token), shouldLeave ? runtime.LeaveTableAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
+            await Task.WhenAll(
+                Messages.DrainAsync(drain.Token),
+                Streams.DrainAsync(drain.Token),
+                shouldLeave ? runtime.LeaveTableAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
             if (shouldLeave)
             {
                 using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), _time);

@@ -33,7 +33,8 @@ public sealed partial class GossipNode
 
         try
         {
-            await Messages.RequestWithoutMiddlewareAsync(member, UpdateMessageType, MessagePayload.FromBytes(update.Encode()), RemoteUpdateOptions, cancellationToken).ConfigureAwait(false);
+            await Messages.RequestWithoutMiddlewareAsync(
+                member, UpdateMessageType, MessagePayload.FromBytes(update.Encode()), RemoteUpdateOptions, cancellationToken).ConfigureAwait(false);
         }
         catch (NoHandlerException e)
         {

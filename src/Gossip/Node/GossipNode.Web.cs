@@ -31,7 +31,8 @@ public sealed partial class GossipNode
     internal ILogger Logger => _logger;
 
     /// <summary>Whether the node can currently accept another connection from a web server.</summary>
-    internal bool CanAcceptLink => _state is GossipNodeState.Starting or GossipNodeState.Running or GossipNodeState.Stopping && RuntimeOrNull?.Sockets.HasRoom == true;
+    internal bool CanAcceptLink =>
+        _state is GossipNodeState.Starting or GossipNodeState.Running or GossipNodeState.Stopping && RuntimeOrNull?.Sockets.HasRoom == true;
 
     /// <summary>
     /// Accepts a connection from a web server. Cancelling <paramref name="closing"/> closes the connection. The task completes when the connection ends.

@@ -19,7 +19,11 @@ namespace Gossip;
 ///     Console.WriteLine($"{change.Kind}: {change.Member}");
 /// </code>
 /// </example>
-[SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer and the semaphore no wait handle, so there is nothing to release. Late calls may still use them.")]
+[SuppressMessage(
+    "Reliability",
+    "CA1001",
+    Justification = "The CancellationTokenSource has no timer and the semaphore no wait handle, so there is nothing to release. "
+        + "Late calls may still use them.")]
 public sealed partial class GossipNode : IAsyncDisposable, IDisposable
 {
     private readonly GossipOptions _options;

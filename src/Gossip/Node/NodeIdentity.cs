@@ -58,8 +58,12 @@ internal sealed class NodeIdentity
     {
         { NodeId: { } given } => NodeId.TryParse(given, null, out var id) ? id : NodeId.Derive(options.ClusterName, given),
         { Client: true } => NewRandomId(random), // clients have no address that could identify them
-        { Table.DataDirectory: not null } when AddressMayChange(options) => NewRandomId(random), // another node may later get this address, and must not get the same id
-        _ => NodeId.Derive(options.ClusterName, (advertised.HasSocket ? advertised.SocketPart : advertised).ToString()), // adding or removing a URL must not change the id
+
+        // Another node may later get this address, and must not get the same id.
+        { Table.DataDirectory: not null } when AddressMayChange(options) => NewRandomId(random),
+
+        // Adding or removing a URL must not change the id.
+        _ => NodeId.Derive(options.ClusterName, (advertised.HasSocket ? advertised.SocketPart : advertised).ToString()),
     };
 
     private static NodeId NewRandomId(SeededRandom random) => new(new UInt128(random.NextUInt64(), random.NextUInt64()));

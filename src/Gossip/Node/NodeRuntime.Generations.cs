@@ -59,7 +59,8 @@ internal sealed partial class NodeRuntime
     {
         if (results.Any(result => result.Succeeded))
         {
-            await _introduced.Task.WaitAsync(ProtocolTiming.For(_options.Profile).JoinTimeout, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _introduced.Task.WaitAsync(ProtocolTiming.For(_options.Profile).JoinTimeout, _time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }

@@ -31,7 +31,17 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     private readonly LogLimit _refusalLimit; // a separate limit: other nodes can trigger refusals, which must not suppress other warnings
     private volatile bool _leaving;
 
-    public NodeRuntime(GossipOptions options, NodeId? storedId, AddressPlan plan, GossipMessaging messaging, GossipStreams streams, GossipKeys keys, TimeProvider time, ILogger logger, ulong randomSeed, Action onFailed)
+    public NodeRuntime(
+        GossipOptions options,
+        NodeId? storedId,
+        AddressPlan plan,
+        GossipMessaging messaging,
+        GossipStreams streams,
+        GossipKeys keys,
+        TimeProvider time,
+        ILogger logger,
+        ulong randomSeed,
+        Action onFailed)
     {
         _onFailed = onFailed;
         Stopped = _stop.Token;
@@ -66,7 +76,13 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         };
         Views = new ViewFeed(new ClusterView(0, local, [local]));
         Joiner = new Joiner(Pump, SeedLookup.CreateResolver(options.DnsServers, time, _random.NextUInt64()), () => Identity.Endpoint, time);
-        Seeds = new SeedRetry(Joiner, Views, SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger), time, logger, options.Client ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
+        Seeds = new SeedRetry(
+            Joiner,
+            Views,
+            SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger),
+            time,
+            logger,
+            options.Client ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
         Seeds.Add(plan.Seeds, SeedsAreGuesses);
     }
 
@@ -144,7 +160,12 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
                 return true;
             },
             cancellationToken).ConfigureAwait(false);
-        GossipLog.Started(_logger, Identity.Instance, _options.WebOnly ? "the web only" : Transport.LocalEndpoint.ToString(), Identity.Endpoint.ToString(), _options.ClusterName);
+        GossipLog.Started(
+            _logger,
+            Identity.Instance,
+            _options.WebOnly ? "the web only" : Transport.LocalEndpoint.ToString(),
+            Identity.Endpoint.ToString(),
+            _options.ClusterName);
         if (!_options.HasDatagrams && !_options.TcpOnly)
         {
             GossipLog.NoDatagrams(_logger);
@@ -231,75 +252,6 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         },
         cancellationToken);
 
-    public void OnViewChanged(GossipEngine engine)
-    {
-        ReportVersion(engine.Version);
-        var view = ViewBuilder.Build(engine.Table, ++_viewVersion);
-        Views.Publish(view);
-        _messaging.OnViewChanged(view);
-        _streams.OnViewChanged(view);
-        Table?.Agreement.OnViewChanged();
-        Coordination?.OnViewChanged(view);
-    }
-
-    public void OnEngineEvent(in EngineEvent engineEvent)
-    {
-        switch (engineEvent.Kind)
-        {
-            case EngineEventKind.StateChanged:
-                ReportState(engineEvent);
-                break;
-            case EngineEventKind.BroadcastReceived:
-                Counters.CountBroadcastReceived();
-                _messaging.OnBroadcast(engineEvent.Subject, engineEvent.Payload.Span);
-                break;
-            case EngineEventKind.JoinSettled:
-                if (engineEvent.Status == JoinStatus.Accepted && _introduced.Task.IsCompleted)
-                {
-                    _introduced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                }
-
-                Joiner.OnSettled(engineEvent);
-                break;
-            case EngineEventKind.Introduced:
-                _introduced.TrySetResult();
-                break;
-            case EngineEventKind.LeaveSettled:
-                _leaveSettled.TrySetResult();
-                break;
-            case EngineEventKind.GenerationOutdated:
-                RaiseGeneration(engineEvent.Generation);
-                break;
-            case EngineEventKind.IdentityConflict when _warningLimit.TryAcquire():
-                GossipLog.IdentityConflict(_logger, Identity.Instance.Id, engineEvent.Endpoint.ToString());
-                break;
-            case EngineEventKind.NewcomerRefused when _refusalLimit.TryAcquire():
-                GossipLog.NewcomerRefused(_logger, engineEvent.Subject, engineEvent.Endpoint.ToString(), engineEvent.Reason);
-                break;
-            case EngineEventKind.TableFull when _warningLimit.TryAcquire():
-                GossipLog.TableFull(_logger, _options.MaxMembers, engineEvent.Subject, engineEvent.Endpoint.ToString());
-                break;
-            default:
-                break;
-        }
-    }
-
-    public void OnPumpFailed(Exception error)
-    {
-        PumpFailure = error;
-        GossipLog.PumpFailed(_logger, error);
-        ReleaseWaiters();
-        _onFailed();
-    }
-
-    /// <summary>Releases all callers that wait for a join or a leave. The pump has ended, so it will not complete them.</summary>
-    private void ReleaseWaiters()
-    {
-        _leaveSettled.TrySetResult();
-        _introduced.TrySetResult();
-        Joiner.Stop();
-    }
-
     private EngineOptions CreateEngineOptions() => new()
     {
         Self = Identity.Instance,
@@ -352,33 +304,5 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         facts.AddRange(_options.Tags.Select(tag => new FactChange(FactKind.Tag, tag, true)));
         facts.AddRange(_options.Metadata.Select(pair => new FactChange(FactKind.Metadata, pair.Key, pair.Value)));
         engine.ChangeFacts(now, facts);
-    }
-
-    private void ReportVersion(byte version)
-    {
-        if (version != Identity.Version)
-        {
-            Identity.Version = version;
-            GossipLog.VersionChanged(_logger, version, Identity.Versions);
-        }
-    }
-
-    private void ReportState(in EngineEvent change)
-    {
-        if (change is { Before: MemberState.Joining, After: MemberState.Dead or MemberState.Left })
-        {
-            return; // the member was already dead or had left when this node first learned of it
-        }
-
-        Counters.CountTransition(change.Before, change.After);
-        var worse = change.After is MemberState.Suspect or MemberState.Dead;
-        if (worse)
-        {
-            GossipLog.StateWorsened(_logger, change.Subject, change.Endpoint.ToString(), change.Before, change.After, change.Reason);
-        }
-        else
-        {
-            GossipLog.StateChanged(_logger, change.Subject, change.Endpoint.ToString(), change.Before, change.After, change.Reason);
-        }
     }
 }

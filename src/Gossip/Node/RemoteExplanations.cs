@@ -51,7 +51,8 @@ internal sealed class RemoteExplanations
         var witness = local.DeclaredDeadBy is { } accuser && others.Contains(accuser) ? accuser : others[0];
         var payload = new byte[NodeId.Size];
         local.Member.Id.Write(payload);
-        var (_, answer) = await _node.Messages.SendLibraryRequestAsync(witness, ExplainMessageType, MessagePayload.FromBytes(payload), RequestTimeout, cancellationToken).ConfigureAwait(false);
+        var (_, answer) = await _node.Messages.SendLibraryRequestAsync(
+            witness, ExplainMessageType, MessagePayload.FromBytes(payload), RequestTimeout, cancellationToken).ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled && Read(answer.Reply.Encoded.Span, local) is { } remote ? remote : local;
     }
 

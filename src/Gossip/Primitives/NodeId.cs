@@ -65,7 +65,9 @@ public readonly struct NodeId : IEquatable<NodeId>, IComparable<NodeId>, ISpanPa
     public static NodeId Parse(ReadOnlySpan<char> s, IFormatProvider? provider = null) =>
         TryParse(s, provider, out var id)
             ? id
-            : throw new FormatException($"'{UntrustedText.Clean(s.ToString(), UntrustedText.MaxQuoted)}' is not a node id: expected 32 hexadecimal digits or a UUID such as 01960f9b-72ca-7a51-9efa-47c12f42a138.");
+            : throw new FormatException(
+                $"'{UntrustedText.Clean(s.ToString(), UntrustedText.MaxQuoted)}' is not a node id: "
+                + "expected 32 hexadecimal digits or a UUID such as 01960f9b-72ca-7a51-9efa-47c12f42a138.");
 
     /// <summary>Tries to parse 32 hexadecimal digits, or a UUID.</summary>
     /// <param name="s">The text.</param>

@@ -76,7 +76,8 @@ public sealed partial class GossipKeys
     public async Task<KeyChangeResult> UseEverywhereAsync(string keyOrId, bool force = false, CancellationToken cancellationToken = default)
     {
         var cluster = GetCluster();
-        var key = Find(_ring, keyOrId) ?? throw new GossipKeyException("This node does not have the key. Add it to all members first, with AddEverywhereAsync.");
+        var key = Find(_ring, keyOrId)
+            ?? throw new GossipKeyException("This node does not have the key. Add it to all members first, with AddEverywhereAsync.");
         var fingerprint = GossipKeyInfo.FormatFingerprint(key.Fingerprint);
         if (!force)
         {
@@ -86,7 +87,8 @@ public sealed partial class GossipKeys
                 unready,
                 $"Key {key} was not made the primary key",
                 member => !member.AllowsChanges ? "does not allow changes" : "lacks the key",
-                "If a member lacks the key, call AddEverywhereAsync again. If it does not answer, wait for it or stop it. Passing force: true continues anyway, and may cut these members off.");
+                "If a member lacks the key, call AddEverywhereAsync again. If it does not answer, wait for it or stop it. Passing force: "
+                + "true continues anyway, and may cut these members off.");
         }
 
         var result = await SendToAllMembersAsync(cluster, new KeyRequest(KeyAction.Use, key.Fingerprint), cancellationToken).ConfigureAwait(false);
@@ -125,10 +127,12 @@ public sealed partial class GossipKeys
         if (!force)
         {
             ThrowIfAnyUnready(
-                [.. members.Where(member => member.Error is not null || member.Keys.Any(existing => existing.IsPrimary && existing.Fingerprint == key.Fingerprint))],
+                [.. members.Where(member =>
+                    member.Error is not null || member.Keys.Any(existing => existing.IsPrimary && existing.Fingerprint == key.Fingerprint))],
                 $"Key {key.Id} was not removed",
                 static _ => "still encrypts with it",
-                "Switch all members to another key with UseEverywhereAsync. If a member does not answer, wait for it or stop it. Passing force: true continues anyway, and may cut these members off.");
+                "Switch all members to another key with UseEverywhereAsync. If a member does not answer, wait for it or stop it. Passing force: "
+                + "true continues anyway, and may cut these members off.");
         }
 
         Bits128 fingerprint = UInt128.Parse(key.Fingerprint, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
@@ -174,7 +178,8 @@ public sealed partial class GossipKeys
         refusal = problem;
         if (request.Action != KeyAction.List && !allowsChanges)
         {
-            refusal = "The node does not let other members change its keys: its GossipOptions.AllowKeyChanges is false. Change the keys locally on that node, with GossipNode.Keys.";
+            refusal = "The node does not let other members change its keys: its GossipOptions.AllowKeyChanges is false. "
+                + "Change the keys locally on that node, with GossipNode.Keys.";
         }
         else if (refusal is null)
         {
@@ -192,15 +197,17 @@ public sealed partial class GossipKeys
         return KeyReport.Encode(_ring, allowsChanges, refusal);
     }
 
-    private static KeyRing ApplyAction(KeyRing ring, KeyAction action, Bits128 fingerprint, RingKey? key) => (action, FindByFingerprint(ring, fingerprint)) switch
-    {
-        (KeyAction.Install, _) => ring.With(key!),
-        (KeyAction.Use, null) => throw new GossipKeyException("This node does not have the key. Add it first."),
-        (KeyAction.Use, { } existing) => ring.WithPrimary(existing),
-        (KeyAction.Remove, { } existing) when existing == ring.Primary => throw new GossipKeyException($"Key {existing} is this node's primary key. Make another key the primary one first."),
-        (KeyAction.Remove, { } existing) => ring.Without(existing),
-        _ => ring,
-    };
+    private static KeyRing ApplyAction(KeyRing ring, KeyAction action, Bits128 fingerprint, RingKey? key) =>
+        (action, FindByFingerprint(ring, fingerprint)) switch
+        {
+            (KeyAction.Install, _) => ring.With(key!),
+            (KeyAction.Use, null) => throw new GossipKeyException("This node does not have the key. Add it first."),
+            (KeyAction.Use, { } existing) => ring.WithPrimary(existing),
+            (KeyAction.Remove, { } existing) when existing == ring.Primary =>
+                throw new GossipKeyException($"Key {existing} is this node's primary key. Make another key the primary one first."),
+            (KeyAction.Remove, { } existing) => ring.Without(existing),
+            _ => ring,
+        };
 
     private static RingKey? FindByFingerprint(KeyRing ring, Bits128 fingerprint) =>
         ring.Find(RingKey.IdOf(fingerprint)) is { } existing && existing.Fingerprint == fingerprint ? existing : null;
@@ -227,8 +234,12 @@ public sealed partial class GossipKeys
             return known.FirstOrDefault(key => key.Fingerprint == fingerprint);
         }
 
-        var found = known.Where(key => string.Equals(key.Id, keyOrId, StringComparison.OrdinalIgnoreCase)).DistinctBy(key => key.Fingerprint, StringComparer.Ordinal).ToArray();
-        return found.Length <= 1 ? found.FirstOrDefault() : throw new GossipKeyException($"Several keys have the id {keyOrId}. Pass the key instead of its id.");
+        var found = known.Where(key => string.Equals(key.Id, keyOrId, StringComparison.OrdinalIgnoreCase))
+            .DistinctBy(key => key.Fingerprint, StringComparer.Ordinal)
+            .ToArray();
+        return found.Length <= 1
+            ? found.FirstOrDefault()
+            : throw new GossipKeyException($"Several keys have the id {keyOrId}. Pass the key instead of its id.");
     }
 
     private IKeyCluster GetCluster()
@@ -248,13 +259,15 @@ public sealed partial class GossipKeys
     {
         var others = cluster.Members;
         var answers = new MemberKeys[others.Count];
-        await Parallel.ForAsync(0, others.Count, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken }, async (index, token) =>
+        var parallelism = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, others.Count, parallelism, async (index, token) =>
         {
             var member = others[index];
             var (report, error) = await cluster.SendRequestAsync(member, request, token).ConfigureAwait(false);
+            var refusal = report?.Refusal is { } reason ? new GossipKeyException($"{member} refused: {reason}") : null;
             answers[index] = report is null
                 ? new MemberKeys(member, [], error)
-                : new MemberKeys(member, report.Keys, report.Refusal is null ? null : new GossipKeyException($"{member} refused: {report.Refusal}")) { AllowsChanges = report.AllowsChanges };
+                : new MemberKeys(member, report.Keys, refusal) { AllowsChanges = report.AllowsChanges };
         }).ConfigureAwait(false);
         return new KeyChangeResult([GetLocalKeys(cluster), .. answers]);
     }

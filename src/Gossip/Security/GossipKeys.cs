@@ -118,7 +118,8 @@ public sealed partial class GossipKeys
     /// </exception>
     /// <exception cref="ArgumentNullException"><paramref name="keyOrId"/> is null.</exception>
     public void Use(string keyOrId) =>
-        UpdateRing(ring => ring.WithPrimary(Find(ring, keyOrId) ?? throw new GossipKeyException("This node does not have the key. Add it first, on every node.")));
+        UpdateRing(ring =>
+            ring.WithPrimary(Find(ring, keyOrId) ?? throw new GossipKeyException("This node does not have the key. Add it first, on every node.")));
 
     /// <summary>Removes a key from this node, which then drops packets that are encrypted with the key.</summary>
     /// <param name="keyOrId">The key or its id.</param>
@@ -172,7 +173,8 @@ public sealed partial class GossipKeys
     {
         if (_ring.Primary is null)
         {
-            throw new GossipKeyException("This node was started without keys, and sends its packets as plaintext. Set GossipOptions.EncryptionKeys on all nodes, and restart them.");
+            throw new GossipKeyException(
+                "This node was started without keys, and sends its packets as plaintext. Set GossipOptions.EncryptionKeys on all nodes, and restart them.");
         }
     }
 }

@@ -49,7 +49,8 @@ internal sealed class KeyRing
             // A packet identifies its key only by this one-byte id, so the id must select exactly one key.
             return known.Fingerprint == key.Fingerprint
                 ? this
-                : throw new GossipKeyException($"Two different keys have the id {key}, which is computed from the key. Generate another key with GossipKeys.Generate().");
+                : throw new GossipKeyException(
+                    $"Two different keys have the id {key}, which is computed from the key. Generate another key with GossipKeys.Generate().");
         }
 
         return _keys.Length < MaxKeys

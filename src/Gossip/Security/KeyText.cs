@@ -35,7 +35,8 @@ internal static class KeyText
         var encoded = text.AsSpan().Trim(TrimChars);
         if (encoded.IsEmpty)
         {
-            throw new GossipKeyException("A key is empty, but needs 16, 24 or 32 bytes. If it comes from a variable or a file, check that the variable is set or the file has content.");
+            throw new GossipKeyException(
+                "A key is empty, but needs 16, 24 or 32 bytes. If it comes from a variable or a file, check that the variable is set or the file has content.");
         }
 
         var cipher = GossipCipher.Aes256Gcm;
@@ -56,7 +57,8 @@ internal static class KeyText
             return TryDecode(encoded, bytes, out var size)
                 ? new RingKey(bytes[..size], cipher)
                 : throw new GossipKeyException(
-                    "A key is malformed. It must have 16, 24 or 32 bytes, in base64 (24, 32 or 44 characters) or hexadecimal (32, 48 or 64 digits). Generate one with GossipKeys.Generate() or 'openssl rand -base64 32'.");
+                    "A key is malformed. It must have 16, 24 or 32 bytes, in base64 (24, 32 or 44 characters) or hexadecimal (32, 48 or 64 digits). "
+                    + "Generate one with GossipKeys.Generate() or 'openssl rand -base64 32'.");
         }
         finally
         {
@@ -67,7 +69,8 @@ internal static class KeyText
     private static GossipCipher ReadCipher(ReadOnlySpan<char> name) =>
         name.Equals(AesName, StringComparison.OrdinalIgnoreCase) ? GossipCipher.Aes256Gcm
         : name.Equals(ChaChaName, StringComparison.OrdinalIgnoreCase) ? GossipCipher.ChaCha20Poly1305
-        : throw new GossipKeyException($"A key has an unknown cipher before its colon. Use '{ChaChaName}{Separator}' or '{AesName}{Separator}', or the key alone for AES-256-GCM.");
+        : throw new GossipKeyException(
+            $"A key has an unknown cipher before its colon. Use '{ChaChaName}{Separator}' or '{AesName}{Separator}', or the key alone for AES-256-GCM.");
 
     /// <summary>
     /// Decodes base64 without its trailing '=' padding, which some tools strip. Text that has only hexadecimal digits is refused, because it is probably a

@@ -33,7 +33,8 @@ internal sealed class PacketSealer(SealScope scope, SealPath path, uint bootNumb
         lock (_gate)
         {
             SealFormat.WriteNonce(nonce, bootNumber, ++_counter);
-            CipherFor(key, PacketHeader.ReadSender(packet)).Encrypt(nonce, packet[PacketHeader.Size..], ciphertext, sealedPacket[^SealFormat.TagSize..], associated);
+            CipherFor(key, PacketHeader.ReadSender(packet)).Encrypt(
+                nonce, packet[PacketHeader.Size..], ciphertext, sealedPacket[^SealFormat.TagSize..], associated);
         }
 
         return size;

@@ -22,12 +22,14 @@ internal abstract class SealCipher : IDisposable
     {
         GossipCipher.Aes256Gcm => FindProblem(cipher, AesGcm.IsSupported),
         GossipCipher.ChaCha20Poly1305 => FindProblem(cipher, ChaCha20Poly1305.IsSupported),
-        _ => $"The key is for cipher number {(int)cipher}, which this version of the library does not know. Use a key for another cipher until all nodes have the new version.",
+        _ => $"The key is for cipher number {(int)cipher}, which this version of the library does not know. "
+            + "Use a key for another cipher until all nodes have the new version.",
     };
 
     internal static string? FindProblem(GossipCipher cipher, bool isSupported) => isSupported ? null : cipher == GossipCipher.Aes256Gcm
         ? "This platform has no AES-GCM. Install OpenSSL, or use another platform."
-        : "This platform has no ChaCha20-Poly1305, which needs Windows build 20142 or later, or OpenSSL 1.1 or later on Linux. Use AES-256-GCM instead: give every node a key without the prefix 'chacha20-poly1305:'.";
+        : "This platform has no ChaCha20-Poly1305, which needs Windows build 20142 or later, or OpenSSL 1.1 or later on Linux. Use AES-256-GCM instead: "
+            + "give every node a key without the prefix 'chacha20-poly1305:'.";
 
     public abstract void Encrypt(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> plaintext, Span<byte> ciphertext, Span<byte> tag, ReadOnlySpan<byte> associated);
 
@@ -55,18 +57,21 @@ internal abstract class SealCipher : IDisposable
         return true;
     }
 
-    protected abstract void Decrypt(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> ciphertext, ReadOnlySpan<byte> tag, Span<byte> plaintext, ReadOnlySpan<byte> associated);
+    protected abstract void Decrypt(
+        ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> ciphertext, ReadOnlySpan<byte> tag, Span<byte> plaintext, ReadOnlySpan<byte> associated);
 
     private sealed class Aes(ReadOnlySpan<byte> key) : SealCipher
     {
         private readonly AesGcm _cipher = new(key, SealFormat.TagSize);
 
-        public override void Encrypt(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> plaintext, Span<byte> ciphertext, Span<byte> tag, ReadOnlySpan<byte> associated) =>
+        public override void Encrypt(
+            ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> plaintext, Span<byte> ciphertext, Span<byte> tag, ReadOnlySpan<byte> associated) =>
             _cipher.Encrypt(nonce, plaintext, ciphertext, tag, associated);
 
         public override void Dispose() => _cipher.Dispose();
 
-        protected override void Decrypt(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> ciphertext, ReadOnlySpan<byte> tag, Span<byte> plaintext, ReadOnlySpan<byte> associated) =>
+        protected override void Decrypt(
+            ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> ciphertext, ReadOnlySpan<byte> tag, Span<byte> plaintext, ReadOnlySpan<byte> associated) =>
             _cipher.Decrypt(nonce, ciphertext, tag, plaintext, associated);
     }
 
@@ -74,12 +79,14 @@ internal abstract class SealCipher : IDisposable
     {
         private readonly ChaCha20Poly1305 _cipher = new(key);
 
-        public override void Encrypt(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> plaintext, Span<byte> ciphertext, Span<byte> tag, ReadOnlySpan<byte> associated) =>
+        public override void Encrypt(
+            ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> plaintext, Span<byte> ciphertext, Span<byte> tag, ReadOnlySpan<byte> associated) =>
             _cipher.Encrypt(nonce, plaintext, ciphertext, tag, associated);
 
         public override void Dispose() => _cipher.Dispose();
 
-        protected override void Decrypt(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> ciphertext, ReadOnlySpan<byte> tag, Span<byte> plaintext, ReadOnlySpan<byte> associated) =>
+        protected override void Decrypt(
+            ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> ciphertext, ReadOnlySpan<byte> tag, Span<byte> plaintext, ReadOnlySpan<byte> associated) =>
             _cipher.Decrypt(nonce, ciphertext, tag, plaintext, associated);
     }
 }

@@ -32,7 +32,8 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public bool TrySendBulk(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendBulk(packet));
 
-    public bool TrySendWithoutFlush(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendWithoutFlush(packet));
+    public bool TrySendWithoutFlush(ReadOnlySpan<byte> packet) =>
+        owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendWithoutFlush(packet));
 
     public void Flush() => inner.Flush();
 

@@ -393,5 +393,6 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
     }
 
-    private bool TrySendInner(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush) => deferFlush ? _inner.TrySendFrameWithoutFlush(to, packet) : _inner.TrySendFrame(to, packet);
+    private bool TrySendInner(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush) =>
+        deferFlush ? _inner.TrySendFrameWithoutFlush(to, packet) : _inner.TrySendFrame(to, packet);
 }

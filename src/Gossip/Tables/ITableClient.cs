@@ -97,7 +97,8 @@ public interface ITableClient
     /// <exception cref="NotSupportedException">This implementation of the interface does not provide the method.</exception>
     Task<TableSwap> SwapRowAsync(
         string key, ReadOnlyMemory<byte> value, TableSnapshot seen, bool isTerminal = false, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType()} does not implement {nameof(SwapRowAsync)}. Implement it, or use {nameof(InsertRowAsync)} and {nameof(UpdateRowAsync)}.");
+        throw new NotSupportedException(
+            $"{GetType()} does not implement {nameof(SwapRowAsync)}. Implement it, or use {nameof(InsertRowAsync)} and {nameof(UpdateRowAsync)}.");
 
     /// <summary>
     /// Reports that the owner of a row was alive at the given time. <see cref="TableRow.Heartbeat"/> shows that time immediately in reads on this node, and

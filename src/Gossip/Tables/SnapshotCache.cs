@@ -48,7 +48,9 @@ internal sealed class SnapshotCache
             }
 
             var canPatch = _state is not null && value.Lineage == _lineage && _heartbeatChangeCount == _gossip.ChangeCount;
-            _snapshot = canPatch && state.RecentKeys.GetKeysSince(_snapshot.Version.Stamp) is { } changedKeys ? Patch(state, changedKeys) : Build(state, name => _gossip.RemoveHeartbeat(name));
+            _snapshot = canPatch && state.RecentKeys.GetKeysSince(_snapshot.Version.Stamp) is { } changedKeys
+                ? Patch(state, changedKeys)
+                : Build(state, name => _gossip.RemoveHeartbeat(name));
             _gossip.Prune(_snapshot);
             (_state, _lineage, _position, _heartbeatChangeCount) = (state, value.Lineage, value.Position, _gossip.ChangeCount);
             return _snapshot;

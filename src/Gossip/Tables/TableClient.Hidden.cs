@@ -28,7 +28,12 @@ internal sealed partial class TableClient
             }
 
             var version = ((TableState)value.State).Version;
-            if (await WriteAsync(new InsertRow(version, TableState.HiddenKey, row, IsTerminal: true, Floor), version, TableState.HiddenKey, row.Length, cancellationToken).ConfigureAwait(false) is not null)
+            if (await WriteAsync(
+                new InsertRow(version, TableState.HiddenKey, row, IsTerminal: true, Floor),
+                version,
+                TableState.HiddenKey,
+                row.Length,
+                cancellationToken).ConfigureAwait(false) is not null)
             {
                 return row;
             }

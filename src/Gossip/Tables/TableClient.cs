@@ -70,7 +70,8 @@ internal sealed partial class TableClient : ITableClient
             return await ReportConflictAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        return await WriteAsync(new UpdateRow(version, key, stamp, value, isTerminal), version, key, value.Length, cancellationToken).ConfigureAwait(false) is not null;
+        return await WriteAsync(new UpdateRow(version, key, stamp, value, isTerminal), version, key, value.Length, cancellationToken)
+            .ConfigureAwait(false) is not null;
     }
 
     public Task HeartbeatAsync(string key, DateTimeOffset time, CancellationToken cancellationToken)
@@ -79,7 +80,8 @@ internal sealed partial class TableClient : ITableClient
         ThrowIfStopped();
         if (!_facts.SpreadsFacts)
         {
-            throw new NotSupportedException("This node is a client, and clients publish nothing by gossip, so no member would receive the heartbeat. Call HeartbeatAsync on a member.");
+            throw new NotSupportedException(
+                "This node is a client, and clients publish nothing by gossip, so no member would receive the heartbeat. Call HeartbeatAsync on a member.");
         }
 
         _snapshots.RecordHeartbeat(HeartbeatName.FromKey(key), time);
@@ -213,7 +215,9 @@ internal sealed partial class TableClient : ITableClient
             TableOutcome.Conflict => null,
             TableOutcome.Terminal => throw new TableRowTerminalException(key),
             TableOutcome.Full => throw CreateTableFullException(key, length),
-            TableOutcome.VersionExhausted => throw new TableLimitException("The version of the table", 1L + int.MaxValue, int.MaxValue, "Start a new cluster with TableOptions.VersionFloor = None."),
+            TableOutcome.VersionExhausted =>
+                throw new TableLimitException(
+                    "The version of the table", 1L + int.MaxValue, int.MaxValue, "Start a new cluster with TableOptions.VersionFloor = None."),
             _ => throw new TableOperationUnknownException(change.GetType().Name),
         };
     }
@@ -227,7 +231,8 @@ internal sealed partial class TableClient : ITableClient
         catch (TimeoutException)
         {
             throw new TableUnavailableException(
-                $"The table was not available within {_timeout}: this write was queued behind this node's earlier writes for the same table version, which are still unanswered. The errors of those writes name the members that do not answer.", mayHaveHappened: false);
+                $"The table was not available within {_timeout}: this write was queued behind this node's earlier writes for the same table version, "
+                + "which are still unanswered. The errors of those writes name the members that do not answer.", mayHaveHappened: false);
         }
     }
 
@@ -254,7 +259,10 @@ internal sealed partial class TableClient : ITableClient
         var rowSize = System.Text.Encoding.UTF8.GetByteCount(key) + length + TableLimits.RowOverhead;
         var knownTableSize = _register.Known is { State: TableState table } ? table.SizeInBytes : 0;
         return new TableLimitException(
-            "The table's size in bytes", Math.Max(knownTableSize + rowSize, TableLimits.MaxBytes + 1), TableLimits.MaxBytes, "Remove defunct rows with CleanupDefunctAsync, or store less in each row.");
+            "The table's size in bytes",
+            Math.Max(knownTableSize + rowSize, TableLimits.MaxBytes + 1),
+            TableLimits.MaxBytes,
+            "Remove defunct rows with CleanupDefunctAsync, or store less in each row.");
     }
 
     private TimeSpan GetRemainingTime(long start)
@@ -262,7 +270,8 @@ internal sealed partial class TableClient : ITableClient
         var remaining = _timeout - _time.GetElapsedTime(start);
         return remaining > TimeSpan.Zero
             ? remaining
-            : throw new TableUnavailableException($"The call did not finish within {_timeout}, because other changes came first each time. Call it again later.", mayHaveHappened: false);
+            : throw new TableUnavailableException(
+                $"The call did not finish within {_timeout}, because other changes came first each time. Call it again later.", mayHaveHappened: false);
     }
 
     private void ThrowIfStopped()

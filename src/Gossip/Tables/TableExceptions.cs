@@ -32,7 +32,8 @@ public sealed class TableRowTerminalException : GossipException
 public sealed class TableOperationUnknownException : GossipException
 {
     internal TableOperationUnknownException(string operation)
-        : base($"The voters of the table do not know the operation {operation}, because they run an older version of this library. Update all nodes to the version that this node runs.")
+        : base($"The voters of the table do not know the operation {operation}, because they run an older version of this library. "
+            + "Update all nodes to the version that this node runs.")
     {
     }
 }

@@ -75,7 +75,9 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     /// <summary>Adds an accepted connection. Refuses it if the table is full or closed.</summary>
     /// <param name="opening">Establishes the connection's link.</param>
     /// <param name="reason">The error to close the connection with when <paramref name="closeToken"/> fires, or null for a graceful close.</param>
-    /// <param name="closeToken">Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.</param>
+    /// <param name="closeToken">
+    /// Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.
+    /// </param>
     /// <returns>A task that completes when the connection has ended. Its result is false if the connection was refused.</returns>
     public Task<bool> Accept(ILinkOpening opening, Exception? reason = null, CancellationToken closeToken = default)
     {

@@ -106,7 +106,8 @@ internal interface ITransportConnection
 
     /// <summary>
     /// Queues a frame as <see cref="TrySend"/> does, but within the limited share of the queue that bulk data may use. Urgent frames therefore never wait
-    /// behind more bulk data than that share. If this returns false, <see cref="ITransportSink.OnSendSpaceAvailable"/> is called later, unless the connection has ended.
+    /// behind more bulk data than that share. If this returns false, <see cref="ITransportSink.OnSendSpaceAvailable"/> is called later, unless the connection
+    /// has ended.
     /// </summary>
     bool TrySendBulk(ReadOnlySpan<byte> packet) => TrySend(packet);
 

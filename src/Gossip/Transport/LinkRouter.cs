@@ -27,7 +27,8 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
         : peer.HasSocket ? new FallbackOpening(this, peer)
         : webDialer(peer);
 
-    private bool IsBlocked(in NodeEndpoint peer) => _blocked.TryGetValue(peer, out var since) && options.TimeProvider.GetElapsedTime(since) < BlockedPortLifetime;
+    private bool IsBlocked(in NodeEndpoint peer) =>
+        _blocked.TryGetValue(peer, out var since) && options.TimeProvider.GetElapsedTime(since) < BlockedPortLifetime;
 
     private void MarkBlocked(in NodeEndpoint peer)
     {

@@ -138,12 +138,14 @@ internal static class PortBinder
         var reason = error.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse =>
-                $"{protocol} port {endpoint.Port} is already in use. Stop the other process, or set BindAddress to another port, or to port 0 for any free port.",
+                $"{protocol} port {endpoint.Port} is already in use. "
+                    + "Stop the other process, or set BindAddress to another port, or to port 0 for any free port.",
             SocketError.AddressNotAvailable =>
                 $"{endpoint.ToIPAddress()} is not an address of this host. Set BindAddress to an address of this host, or to 0.0.0.0 or [::] for all of them; "
                 + "in a container or behind NAT, set AdvertiseAddress to the address that other nodes dial.",
             SocketError.AccessDenied =>
-                $"the system does not allow {protocol} port {endpoint.Port}: it is reserved or needs privileges. Set BindAddress to another port, or to port 0 for any free port.",
+                $"the system does not allow {protocol} port {endpoint.Port}: it is reserved or needs privileges. "
+                    + "Set BindAddress to another port, or to port 0 for any free port.",
             SocketError.AddressFamilyNotSupported =>
                 "this host does not support that kind of IP address. Set BindAddress to 0.0.0.0 (IPv4) or [::] (IPv6).",
             _ => $"the system refused the {protocol} socket ({error.SocketErrorCode}: {error.Message}). Check BindAddress.",

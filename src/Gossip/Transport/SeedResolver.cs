@@ -75,10 +75,12 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
         try
         {
             var targets = await _serviceLookup(address.Host, cancellationToken).ConfigureAwait(false);
-            var found = await Task.WhenAll(targets.Take(MaxEndpoints).Select(target => ResolveTargetAsync(address.Web, target, cancellationToken))).ConfigureAwait(false);
+            var found = await Task.WhenAll(targets.Take(MaxEndpoints).Select(target => ResolveTargetAsync(address.Web, target, cancellationToken)))
+                .ConfigureAwait(false);
             NodeEndpoint[] endpoints = [.. found.SelectMany(static target => target.Endpoints).Distinct().Take(MaxEndpoints)];
             return endpoints.Length > 0 ? endpoints
-                : throw CreateUnknownServiceException(address, found.Select(static target => target.Problem).FirstOrDefault(static problem => problem is not null));
+                : throw CreateUnknownServiceException(
+                    address, found.Select(static target => target.Problem).FirstOrDefault(static problem => problem is not null));
         }
         catch (LookupException error)
         {
@@ -120,7 +122,10 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     /// </summary>
     private static IEnumerable<NodeEndpoint> Endpoints(IEnumerable<IPAddress> addresses, ushort port)
     {
-        var families = addresses.Where(static ip => !ip.IsIPv6LinkLocal).Select(ip => NodeEndpoint.From(ip, port)).Distinct().ToLookup(static endpoint => endpoint.IsIpv4);
+        var families = addresses.Where(static ip => !ip.IsIPv6LinkLocal)
+            .Select(ip => NodeEndpoint.From(ip, port))
+            .Distinct()
+            .ToLookup(static endpoint => endpoint.IsIpv4);
         NodeEndpoint[] ipv4 = [.. families[true]];
         NodeEndpoint[] ipv6 = [.. families[false]];
         for (var i = 0; i < Math.Max(ipv4.Length, ipv6.Length); i++)
@@ -138,10 +143,12 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     }
 
     private static SeedUnresolvableException CreateUnknownHostException(GossipAddress address, Exception? error) => new(
-        $"The host name '{address.Host}' of seed '{address}' has no address. Check its spelling, and the DNS settings of this host" + FormatCause(error), error);
+        $"The host name '{address.Host}' of seed '{address}' has no address. Check its spelling, and the DNS settings of this host"
+            + FormatCause(error), error);
 
     private static SeedUnresolvableException CreateUnknownServiceException(GossipAddress address, Exception? error) => new(
-        $"The service '{address.Host}' of seed '{address}' does not resolve to any node. Check its spelling, and whether DNS has SRV records for it (dig {address.Host} SRV)" + FormatCause(error), error);
+        $"The service '{address.Host}' of seed '{address}' does not resolve to any node. "
+        + $"Check its spelling, and whether DNS has SRV records for it (dig {address.Host} SRV)" + FormatCause(error), error);
 
     private static string FormatCause(Exception? error) => error is null ? "." : $" (the lookup failed: {error.Message.TrimEnd('.')}).";
 

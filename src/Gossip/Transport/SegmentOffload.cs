@@ -49,7 +49,15 @@ internal static unsafe partial class SegmentOffload
         fixed (byte* address = to.Buffer.Span, data = datagrams)
         {
             var vector = new IoVector { Data = data, Length = datagrams.Length };
-            var message = new Message { Address = address, AddressLength = to.Size, Vectors = &vector, VectorCount = 1, Control = &control, ControlLength = sizeof(ControlMessage) };
+            var message = new Message
+            {
+                Address = address,
+                AddressLength = to.Size,
+                Vectors = &vector,
+                VectorCount = 1,
+                Control = &control,
+                ControlLength = sizeof(ControlMessage),
+            };
             return SendMessage(socket.SafeHandle, &message, 0) >= 0;
         }
     }
@@ -67,7 +75,15 @@ internal static unsafe partial class SegmentOffload
         fixed (byte* address = from.Buffer.Span, data = buffer)
         {
             var vector = new IoVector { Data = data, Length = buffer.Length };
-            var message = new Message { Address = address, AddressLength = from.Size, Vectors = &vector, VectorCount = 1, Control = &control, ControlLength = sizeof(ControlMessage) };
+            var message = new Message
+            {
+                Address = address,
+                AddressLength = from.Size,
+                Vectors = &vector,
+                VectorCount = 1,
+                Control = &control,
+                ControlLength = sizeof(ControlMessage),
+            };
             var length = (int)ReceiveMessage(socket.SafeHandle, &message, 0);
             if (length < 0)
             {

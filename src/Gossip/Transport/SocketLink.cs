@@ -81,7 +81,8 @@ internal sealed class SocketLink : IByteLink
 /// <summary>Dials a TCP connection.</summary>
 internal sealed class SocketDial(NodeEndpoint target) : ILinkOpening
 {
-    public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => new SocketLink(await ConnectAsync(target, cancellationToken).ConfigureAwait(false));
+    public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) =>
+        new SocketLink(await ConnectAsync(target, cancellationToken).ConfigureAwait(false));
 
     public void Dispose()
     {

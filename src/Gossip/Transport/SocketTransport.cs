@@ -68,7 +68,9 @@ internal sealed class SocketTransport : ITransport
     /// <summary>Adds a link that was accepted elsewhere, for example by a web server.</summary>
     /// <param name="link">The link.</param>
     /// <param name="reason">The error to close the connection with when <paramref name="closeToken"/> fires, or null for a graceful close.</param>
-    /// <param name="closeToken">Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.</param>
+    /// <param name="closeToken">
+    /// Closes the connection: immediately if <paramref name="reason"/> is set, and otherwise after the queued frames are written.
+    /// </param>
     /// <returns>
     /// A task that completes when the connection has ended. Its result is false if the link was refused, because the transport is full or not running.
     /// </returns>
@@ -182,7 +184,8 @@ internal sealed class SocketTransport : ITransport
         _stop.Dispose();
     }
 
-    private bool IsAdmitted(Socket socket) => _options.Admits is not { } admits || (socket.RemoteEndPoint is IPEndPoint from && admits(NodeEndpoint.From(from)));
+    private bool IsAdmitted(Socket socket) =>
+        _options.Admits is not { } admits || (socket.RemoteEndPoint is IPEndPoint from && admits(NodeEndpoint.From(from)));
 
     private async Task AcceptAsync(Socket listener)
     {

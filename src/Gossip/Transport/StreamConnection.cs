@@ -8,7 +8,10 @@ namespace Gossip.Transport;
 /// A connection to a peer. It combines a link (a byte stream) with a queue of outgoing frames, a writer and a reader. The writer drains the queue, and the
 /// reader passes received frames to the sink in order. A dialled connection queues frames even before its link is established.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release. Disposing it would race with Close.")]
+[SuppressMessage(
+    "Design",
+    "CA1001",
+    Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release. Disposing it would race with Close.")]
 internal sealed class StreamConnection : ITransportConnection
 {
     /// <summary>The timestamp of an event that has not happened.</summary>

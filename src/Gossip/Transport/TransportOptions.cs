@@ -71,7 +71,8 @@ internal sealed record TransportOptions
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The shortest of the timeouts that close an inactive connection.</summary>
-    public TimeSpan ShortestTimeout => new(Math.Min(Math.Min(IdleTimeout.Ticks, RedundantIdleTimeout.Ticks), Math.Min(FirstFrameTimeout.Ticks, CloseTimeout.Ticks)));
+    public TimeSpan ShortestTimeout =>
+        new(Math.Min(Math.Min(IdleTimeout.Ticks, RedundantIdleTimeout.Ticks), Math.Min(FirstFrameTimeout.Ticks, CloseTimeout.Ticks)));
 
     /// <summary>How long disposal waits for queued frames to be written.</summary>
     public TimeSpan FlushTimeout { get; init; } = TimeSpan.FromMilliseconds(250);

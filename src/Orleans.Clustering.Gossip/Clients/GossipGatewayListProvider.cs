@@ -11,7 +11,8 @@ namespace Orleans.Clustering.Gossip;
 /// provider, because Orleans asks for gateways before the client's lifecycle begins. If the table cannot be read, the previous list is returned, because the
 /// silos may still be running.
 /// </summary>
-internal sealed partial class GossipGatewayListProvider(GossipNode node, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
+internal sealed partial class GossipGatewayListProvider(
+    GossipNode node, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
     : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver
 {
     private readonly NodeStart _start = new(node, () => node.StartAsync());
@@ -61,7 +62,8 @@ internal sealed partial class GossipGatewayListProvider(GossipNode node, IOption
         return _cachedGateways;
     }
 
-    public void Participate(IClusterClientLifecycle lifecycle) => lifecycle.Subscribe(nameof(GossipGatewayListProvider), ServiceLifecycleStage.RuntimeInitialize - 1, this);
+    public void Participate(IClusterClientLifecycle lifecycle) =>
+        lifecycle.Subscribe(nameof(GossipGatewayListProvider), ServiceLifecycleStage.RuntimeInitialize - 1, this);
 
     public Task OnStart(CancellationToken cancellationToken = default) => Task.CompletedTask;
 
@@ -71,8 +73,12 @@ internal sealed partial class GossipGatewayListProvider(GossipNode node, IOption
 
     /// <summary>Creates a gateway URI in the format that Orleans clients expect: scheme, IP address, gateway port and the silo's generation.</summary>
     private static Uri ToUri(MembershipEntry entry) =>
-        new(FormattableString.Invariant($"gwy.tcp://{new System.Net.IPEndPoint(entry.SiloAddress.Endpoint.Address, entry.ProxyPort)}/{entry.SiloAddress.Generation}"));
+        new(FormattableString.Invariant(
+            $"gwy.tcp://{new System.Net.IPEndPoint(entry.SiloAddress.Endpoint.Address, entry.ProxyPort)}/{entry.SiloAddress.Generation}"));
 
-    [LoggerMessage(EventId = 3, Level = LogLevel.Warning, Message = "Could not read the membership table. The client keeps using the last {Count} gateways that it knows. {Reason}")]
+    [LoggerMessage(
+        EventId = 3,
+        Level = LogLevel.Warning,
+        Message = "Could not read the membership table. The client keeps using the last {Count} gateways that it knows. {Reason}")]
     private partial void LogKept(int count, string reason);
 }

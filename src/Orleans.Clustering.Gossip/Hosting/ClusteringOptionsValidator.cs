@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Gossip;
 using Microsoft.Extensions.Options;
@@ -7,7 +8,8 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Validates the clustering options before the node opens a socket, and reports all problems at once. Each message says what to change.</summary>
 internal class ClusteringOptionsValidator(
-    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators) : IConfigurationValidator
+    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators)
+        : IConfigurationValidator
 {
     /// <summary>The time that Orleans gives a silo to join by default.</summary>
     private static readonly TimeSpan MaxInitializationTimeout = TimeSpan.FromMinutes(5);
@@ -26,12 +28,18 @@ internal class ClusteringOptionsValidator(
         }
 
         Require(Options.ClusterName == cluster.Value.ClusterId, failures,
-            $"{nameof(GossipOptions.ClusterName)} is '{Options.ClusterName}' and the silo's {nameof(ClusterOptions.ClusterId)} is '{cluster.Value.ClusterId}': remove the gossip option, because its value is taken from Orleans' ClusterOptions.");
+            $"{nameof(GossipOptions.ClusterName)} is '{Options.ClusterName}' and the silo's {nameof(ClusterOptions.ClusterId)} is '{cluster.Value.ClusterId}': "
+            + "remove the gossip option, because its value is taken from Orleans' ClusterOptions.");
         Require(Options.ServiceId == cluster.Value.ServiceId, failures,
-            $"{nameof(GossipOptions.ServiceId)} is '{Options.ServiceId}' and the silo's {nameof(ClusterOptions.ServiceId)} is '{cluster.Value.ServiceId}': remove the gossip option, because its value is taken from Orleans' ClusterOptions.");
-        Require(Options.Table is not null, failures, $"{nameof(GossipOptions.Table)} is null, but silos need the table: keep the default object, or set it to a new {nameof(TableOptions)}.");
+            $"{nameof(GossipOptions.ServiceId)} is '{Options.ServiceId}' and the silo's {nameof(ClusterOptions.ServiceId)} is '{cluster.Value.ServiceId}': "
+            + "remove the gossip option, because its value is taken from Orleans' ClusterOptions.");
+        Require(
+            Options.Table is not null,
+            failures,
+            $"{nameof(GossipOptions.Table)} is null, but silos need the table: keep the default object, or set it to a new {nameof(TableOptions)}.");
         Require(Options.InitializationTimeout > TimeSpan.Zero && Options.InitializationTimeout < MaxInitializationTimeout, failures,
-            $"{nameof(GossipClusteringOptions.InitializationTimeout)} is {Options.InitializationTimeout}: choose more than zero and less than {MaxInitializationTimeout}, the time that Orleans gives a silo to join by default.");
+            $"{nameof(GossipClusteringOptions.InitializationTimeout)} is {Options.InitializationTimeout}: "
+            + $"choose more than zero and less than {MaxInitializationTimeout}, the time that Orleans gives a silo to join by default.");
         Require(Options.ReportDeathsAfter >= TimeSpan.Zero && Options.ReportDeathsAfter <= MaxReportDeathsAfter, failures,
             $"{nameof(GossipClusteringOptions.ReportDeathsAfter)} is {Options.ReportDeathsAfter}: choose zero or more, and at most an hour.");
         Check(failures);
@@ -61,7 +69,10 @@ internal class ClusteringOptionsValidator(
 
 /// <summary>Adds the checks for a silo: its silo port and gateway port must be free, and neither may be the gossip port.</summary>
 internal sealed class SiloClusteringValidator(
-    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators, IOptions<EndpointOptions> endpoints,
+    IOptions<GossipClusteringOptions> options,
+    IOptions<ClusterOptions> cluster,
+    IEnumerable<IValidateOptions<GossipOptions>> validators,
+    IOptions<EndpointOptions> endpoints,
     IOptions<ClusterMembershipOptions> membership)
     : ClusteringOptionsValidator(options, cluster, validators)
 {
@@ -95,9 +106,15 @@ internal sealed class SiloClusteringValidator(
     {
         const string option = nameof(GossipClusteringOptions.StopWithoutMajorityAfter);
         var longest = MajorityWatch.GetMaxStopWithoutMajorityAfter(Options, membership.Value);
-        Require(!(Options.StopWithoutMajorityAfter < MinStopWithoutMajorityAfter), failures, $"{option} is {Options.StopWithoutMajorityAfter}: choose at least {MinStopWithoutMajorityAfter}, because the table can be briefly unavailable in a healthy cluster.");
+        Require(
+            !(Options.StopWithoutMajorityAfter < MinStopWithoutMajorityAfter),
+            failures,
+            $"{option} is {Options.StopWithoutMajorityAfter}: "
+            + $"choose at least {MinStopWithoutMajorityAfter}, because the table can be briefly unavailable in a healthy cluster.");
         Require(!(Options.StopWithoutMajorityAfter > longest), failures,
-            $"{option} is {Options.StopWithoutMajorityAfter}, which is too long, because other silos could activate this silo's grains before it exits: {(longest < MinStopWithoutMajorityAfter ? "" : $"choose at most {longest}, or ")}give unresponsive silos more time with ProbeTimeout in Orleans' ClusterMembershipOptions and with {nameof(GossipClusteringOptions.ReportDeathsAfter)}.");
+            $"{option} is {Options.StopWithoutMajorityAfter}, which is too long, because other silos could activate this silo's grains before it exits: "
+            + $"{(longest < MinStopWithoutMajorityAfter ? "" : $"choose at most {longest}, or ")}give unresponsive silos more time with ProbeTimeout in "
+            + $"Orleans' ClusterMembershipOptions and with {nameof(GossipClusteringOptions.ReportDeathsAfter)}.");
     }
 
     /// <summary>
@@ -112,11 +129,15 @@ internal sealed class SiloClusteringValidator(
         }
 
         Require(listening is null || !SiloPort.IsInUse(listening), failures,
-            $"Another process listens at {listening}, the {option} of this silo. That process is probably another silo. Stop it, or give this silo other ports with ConfigureEndpoints(siloPort, gatewayPort) or in section Orleans:Endpoints.");
+            $"Another process listens at {listening}, the {option} of this silo. That process is probably another silo. "
+            + "Stop it, or give this silo other ports with ConfigureEndpoints(siloPort, gatewayPort) or in section Orleans:Endpoints.");
     }
 
     private static string PortConflictMessage(string bind, string option, int port) =>
-        FormattableString.Invariant($"{nameof(GossipOptions.BindAddress)} '{bind}' has the port of Orleans' {option}, {port}: choose a different port, such as {GossipAddress.DefaultPort}.");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{nameof(GossipOptions.BindAddress)} '{bind}' has the port of Orleans' {option}, {port}: "
+            + $"choose a different port, such as {GossipAddress.DefaultPort}.");
 
     /// <summary>
     /// Gets the port of a bind address, or 0 for any free port. Falls back to <see cref="IPEndPoint"/>, because <see cref="GossipAddress"/> rejects

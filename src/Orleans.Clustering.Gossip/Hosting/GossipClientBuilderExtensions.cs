@@ -27,7 +27,8 @@ public static class GossipClientBuilderExtensions
             return builder;
         }
 
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod))); // first, so that the user's own value wins
+        // First, so that the user's own value wins.
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod)));
         services.AddSingleton<GossipGatewayListProvider>();
         services.AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());

@@ -76,7 +76,9 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
         text = configuration.GetConnectionString(reference) ?? "";
         if (string.IsNullOrWhiteSpace(text) && (name is not null || target is { Seeds.Count: 0, SeedsFile: null }))
         {
-            reader.Failures.Add($"{(name is null ? ServiceKey : ConnectionName)} is '{reference}', but there is no connection string with that name: set ConnectionStrings:{reference} (or the environment variable ConnectionStrings__{reference}) to the seeds, separated by commas.");
+            reader.Failures.Add(
+                $"{(name is null ? ServiceKey : ConnectionName)} is '{reference}', but there is no connection string with that name: "
+                + $"set ConnectionStrings:{reference} (or the environment variable ConnectionStrings__{reference}) to the seeds, separated by commas.");
         }
 
         return text;

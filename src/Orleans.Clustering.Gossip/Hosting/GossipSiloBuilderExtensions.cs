@@ -41,7 +41,9 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MajorityWatch>();
         services.AddHealthChecks().AddCheck<SiloHealthCheck>(SiloHealthCheck.Name, tags: [SiloHealthCheck.Tag]);
         services.AddSingleton<IConfigurationValidator, SiloClusteringValidator>();
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(new ConfigureOptions<ClusterMembershipOptions>(ShortenHeartbeatInterval))); // first, so that the user's own value wins
+        services.Insert(
+            0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(
+                new ConfigureOptions<ClusterMembershipOptions>(ShortenHeartbeatInterval))); // first, so that the user's own value wins
 
         // Inserted first, so that it runs before Orleans picks one of the machine's addresses, and before the user's own PostConfigure.
         services.Insert(0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>, LoopbackEndpoints>());

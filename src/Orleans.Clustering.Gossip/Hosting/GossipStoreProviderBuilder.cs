@@ -20,11 +20,12 @@ internal sealed class GossipGrainStorageProviderBuilder : IProviderBuilder<ISilo
 /// <summary>Adds reminders for the section <c>Orleans:Reminders</c> with <c>ProviderType = Gossip</c>.</summary>
 internal sealed class GossipRemindersProviderBuilder : IProviderBuilder<ISiloBuilder>
 {
-    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.UseGossipReminders().Services
-        .AddOptions<GossipReminderOptions>().Configure<IServiceProvider>((options, services) => GossipConfiguration.Bind(options.GetType(), configurationSection, services.GetService<ILoggerFactory>, reader =>
-        {
-            reader.MarkKnown(GossipProviderBuilder.ProviderType);
-            reader.MarkKnown(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
-            reader.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
-        }));
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        builder.UseGossipReminders().Services.AddOptions<GossipReminderOptions>().Configure<IServiceProvider>((options, services) =>
+            GossipConfiguration.Bind(options.GetType(), configurationSection, services.GetService<ILoggerFactory>, reader =>
+            {
+                reader.MarkKnown(GossipProviderBuilder.ProviderType);
+                reader.MarkKnown(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
+                reader.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
+            }));
 }

@@ -37,7 +37,9 @@ public sealed class RequireTagAttribute : PlacementFilterAttribute
         if (!RequireTagStrategy.IsListedIn(properties))
         {
             var all = grainClass.GetCustomAttributes<RequireTagAttribute>(inherit: true).ToList();
-            new RequireTagStrategy([.. all.Select(static attribute => attribute.Tag)], all.Min(static attribute => attribute.PlacementFilterStrategy.Order)).PopulateGrainProperties(services, grainClass, grainType, properties);
+            new RequireTagStrategy(
+                [.. all.Select(static attribute => attribute.Tag)],
+                all.Min(static attribute => attribute.PlacementFilterStrategy.Order)).PopulateGrainProperties(services, grainClass, grainType, properties);
         }
     }
 }
@@ -59,7 +61,8 @@ internal sealed class RequireTagStrategy(IReadOnlyList<string> tags, int order) 
 
     /// <summary>Whether a grain class's properties already list this filter.</summary>
     public static bool IsListedIn(Dictionary<string, string> properties) =>
-        properties.TryGetValue(WellKnownGrainTypeProperties.PlacementFilter, out var filters) && filters.Split(',').Contains(nameof(RequireTagStrategy), StringComparer.Ordinal);
+        properties.TryGetValue(WellKnownGrainTypeProperties.PlacementFilter, out var filters)
+            && filters.Split(',').Contains(nameof(RequireTagStrategy), StringComparer.Ordinal);
 
     public override void AdditionalInitialize(GrainProperties properties)
     {

@@ -27,7 +27,8 @@ internal static class DeathProof
 
     /// <summary>Whether all endpoints refuse connections.</summary>
     public static async Task<bool> AllRefuseConnectionsAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken) =>
-        Array.TrueForAll(await Task.WhenAll(endpoints.Select(endpoint => IsRefusedAsync(endpoint, cancellationToken))).ConfigureAwait(false), static isRefused => isRefused);
+        Array.TrueForAll(
+            await Task.WhenAll(endpoints.Select(endpoint => IsRefusedAsync(endpoint, cancellationToken))).ConfigureAwait(false), static isRefused => isRefused);
 
     private static async Task<bool> IsRefusedAsync(EndPoint endpoint, CancellationToken cancellationToken)
     {

@@ -70,7 +70,10 @@ internal sealed partial class DeathReporter(
                     await membership.TryKill(address).ConfigureAwait(false);
                 }
 
-                await Task.Delay(TimeUntilReport() is var remaining && remaining > TimeSpan.Zero && remaining < pause ? remaining : pause * (pairIndex + 1), TimeProvider.System, Stopping).ConfigureAwait(false);
+                await Task.Delay(
+                    TimeUntilReport() is var remaining && remaining > TimeSpan.Zero && remaining < pause ? remaining : pause * (pairIndex + 1),
+                    TimeProvider.System,
+                    Stopping).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (!Stopping.IsCancellationRequested)
@@ -85,7 +88,8 @@ internal sealed partial class DeathReporter(
         // The time left before an unresponsive silo is reported. It is unlimited if such silos are not reported.
         TimeSpan TimeUntilReport() => reportsUnresponsive ? options.Value.ReportDeathsAfter - TimeProvider.System.GetElapsedTime(start) : TimeSpan.MaxValue;
 
-        bool IsReportPending() => IsStillSuspectedOrDead(suspect) && membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
+        bool IsReportPending() =>
+            IsStillSuspectedOrDead(suspect) && membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
     }
 
     protected override async Task RunAsync()
@@ -105,7 +109,8 @@ internal sealed partial class DeathReporter(
     /// reported.
     /// </summary>
     private int Rank(global::Gossip.ClusterMember suspect) =>
-        silo.Node.View.Present.Count(member => member.Instance != suspect.Instance && SiloAddressMetadata.SiloOf(member) is { } other && silo.Silo is not null && other.CompareTo(silo.Silo) < 0);
+        silo.Node.View.Present.Count(member =>
+            member.Instance != suspect.Instance && SiloAddressMetadata.SiloOf(member) is { } other && silo.Silo is not null && other.CompareTo(silo.Silo) < 0);
 
     /// <summary>
     /// Whether the member still has the gossip state (suspected or dead) that it had when the report began. A member that recovers raises its incarnation
@@ -120,6 +125,9 @@ internal sealed partial class DeathReporter(
     [LoggerMessage(EventId = 4, Level = LogLevel.Information, Message = "Gossip detected that silo {Silo} is dead. Asking Orleans to declare it dead.")]
     private partial void LogReport(SiloAddress silo);
 
-    [LoggerMessage(EventId = 5, Level = LogLevel.Warning, Message = "Could not report to Orleans that silo {Silo} is dead. If no later report succeeds, Orleans' own probes will detect the death.")]
+    [LoggerMessage(
+        EventId = 5,
+        Level = LogLevel.Warning,
+        Message = "Could not report to Orleans that silo {Silo} is dead. If no later report succeeds, Orleans' own probes will detect the death.")]
     private partial void LogFailed(Exception error, SiloAddress silo);
 }

@@ -10,7 +10,8 @@ namespace Orleans.Clustering.Gossip;
 /// Chooses the endpoints of a silo for development, if gossip is bound to loopback and no endpoint is configured. The silo then listens on loopback, at
 /// Orleans' default ports or the next free ones, so that several silos can run on one machine.
 /// </summary>
-internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOptions>> configuration, IServiceProvider services) : IPostConfigureOptions<EndpointOptions>, IDisposable
+internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOptions>> configuration, IServiceProvider services)
+    : IPostConfigureOptions<EndpointOptions>, IDisposable
 {
     private static readonly EndpointOptions Defaults = new();
 
@@ -58,7 +59,8 @@ internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOp
         // GossipAddress rejects port 0 (any free port), because other nodes cannot connect to it. To check the host anyway, port 0 is replaced with 1 before
         // parsing.
         var isAnyPort = bind.EndsWith(":0", StringComparison.Ordinal) && !bind.EndsWith("::0", StringComparison.Ordinal);
-        return GossipAddress.TryParse(isAnyPort ? $"{bind[..^1]}1" : bind, out var address) && (address.Host == "localhost" || (IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)))
+        return GossipAddress.TryParse(isAnyPort ? $"{bind[..^1]}1" : bind, out var address)
+            && (address.Host == "localhost" || (IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)))
             ? isAnyPort ? 0 : address.Port
             : null;
     }

@@ -13,7 +13,8 @@ namespace Orleans.Clustering.Gossip;
 /// It reads the table at short intervals, because a successful read proves that a majority is reachable. Only several consecutive failures end the
 /// silo, because a pause of this process can make a single read fail.
 /// </remarks>
-internal sealed partial class MajorityWatch(SiloNode silo, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<MajorityWatch> logger) : SiloTask
+internal sealed partial class MajorityWatch(
+    SiloNode silo, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<MajorityWatch> logger) : SiloTask
 {
     /// <summary>The number of consecutive failed reads after which the silo ends.</summary>
     private const int MaxConsecutiveFailures = 4;
@@ -57,6 +58,7 @@ internal sealed partial class MajorityWatch(SiloNode silo, IServiceProvider serv
     }
 
     [LoggerMessage(EventId = 8, Level = LogLevel.Critical,
-        Message = "This silo could not reach a majority of the voters for {Time}, so other silos may declare it dead and activate its grains. The silo is exiting, because StopWithoutMajorityAfter is set.")]
+        Message = "This silo could not reach a majority of the voters for {Time}, so other silos may declare it dead and activate its grains. "
+            + "The silo is exiting, because StopWithoutMajorityAfter is set.")]
     private partial void LogLost(TimeSpan time);
 }

@@ -12,5 +12,6 @@ internal static class SiloAddressMetadata
     /// Gets a member's silo address. Returns null if the member has no silo (a client, for example), or if the metadata value is not a valid address.
     /// </summary>
     public static SiloAddress? SiloOf(global::Gossip.ClusterMember member) =>
-        member.Metadata.TryGetValue(SiloKey, out var value) && value.TryGet<string>(out var text) && SiloAddress.TryParse(text, CultureInfo.InvariantCulture, out var silo) ? silo : null;
+        member.Metadata.TryGetValue(SiloKey, out var value) && value.TryGet<string>(out var text)
+            && SiloAddress.TryParse(text, CultureInfo.InvariantCulture, out var silo) ? silo : null;
 }

@@ -54,7 +54,8 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     public bool IsStopping => _isStopping || Stopping.IsCancellationRequested;
 
     /// <summary>Whether no other silo can be reached.</summary>
-    public bool IsAlone => Node.State != GossipNodeState.Running || Node.View.Present.All(member => member.IsLocal || SiloAddressMetadata.SiloOf(member) is null);
+    public bool IsAlone =>
+        Node.State != GossipNodeState.Running || Node.View.Present.All(member => member.IsLocal || SiloAddressMetadata.SiloOf(member) is null);
 
     /// <summary>Whether the table can be read within a timeout. A successful read proves that a majority of the table's voters is reachable.</summary>
     public async Task<bool> HasMajorityAsync(TimeSpan timeout, CancellationToken cancellationToken)
@@ -102,7 +103,8 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new GossipClusteringException(
-                $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints.");
+                $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
+                + "Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints.");
         }
     }
 
@@ -119,7 +121,10 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     }
 
     private global::Gossip.ClusterMember? FindOtherSiloAtSameAddress() =>
-        Silo is null ? null : Node.View.Present.FirstOrDefault(member => !member.IsLocal && SiloAddressMetadata.SiloOf(member) is { } other && other.Endpoint.Equals(Silo.Endpoint));
+        Silo is null
+            ? null
+            : Node.View.Present.FirstOrDefault(member =>
+                !member.IsLocal && SiloAddressMetadata.SiloOf(member) is { } other && other.Endpoint.Equals(Silo.Endpoint));
 
     private async Task StartNodeAsync()
     {

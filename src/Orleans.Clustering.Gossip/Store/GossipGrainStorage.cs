@@ -25,7 +25,8 @@ internal sealed class GossipGrainStorage(string name, SiloStore store, IGrainSto
         ArgumentNullException.ThrowIfNull(grainState);
         var value = MessagePayload.FromBytes(serializer.Serialize(grainState.State).ToMemory());
         var condition = new SetOptions { IfAbsent = IsNew(grainState), IfVersion = VersionOf(grainState) };
-        var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition).ConfigureAwait(false) ?? throw EtagMismatchError(stateName, grainId, grainState);
+        var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition).ConfigureAwait(false)
+            ?? throw EtagMismatchError(stateName, grainId, grainState);
         (grainState.ETag, grainState.RecordExists) = (SiloStore.EtagOf(entry.Version), true);
     }
 
@@ -33,7 +34,9 @@ internal sealed class GossipGrainStorage(string name, SiloStore store, IGrainSto
     {
         ArgumentNullException.ThrowIfNull(grainState);
         var key = KeyOf(stateName, grainId);
-        if (!(IsNew(grainState) ? await store.Entries.GetAsync(key).ConfigureAwait(false) is null : await store.Entries.DeleteAsync(key, VersionOf(grainState)).ConfigureAwait(false)))
+        if (!(IsNew(grainState)
+            ? await store.Entries.GetAsync(key).ConfigureAwait(false) is null
+            : await store.Entries.DeleteAsync(key, VersionOf(grainState)).ConfigureAwait(false)))
         {
             throw EtagMismatchError(stateName, grainId, grainState);
         }
@@ -47,7 +50,8 @@ internal sealed class GossipGrainStorage(string name, SiloStore store, IGrainSto
     private static long? VersionOf<T>(IGrainState<T> state) => IsNew(state) ? null : SiloStore.VersionOf(state.ETag) ?? 0;
 
     private static InconsistentStateException EtagMismatchError<T>(string stateName, GrainId grainId, IGrainState<T> state) =>
-        new($"State '{stateName}' of grain {grainId} was changed by another activation after this activation read it. Orleans deactivates this activation, and the next call reads the new state.", storedEtag: null, state.ETag);
+        new($"State '{stateName}' of grain {grainId} was changed by another activation after this activation read it. "
+            + "Orleans deactivates this activation, and the next call reads the new state.", storedEtag: null, state.ETag);
 
     private string KeyOf(string stateName, GrainId grainId) => $"{_prefix}{Uri.EscapeDataString(stateName)}/{grainId}";
 

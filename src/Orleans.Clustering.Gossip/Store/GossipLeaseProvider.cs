@@ -11,12 +11,17 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class GossipLeaseProvider(SiloStore store) : ILeaseProvider
 {
     public Task<AcquireLeaseResult[]> Acquire(string category, LeaseRequest[] leaseRequests) =>
-        Task.WhenAll(leaseRequests.Select(lease => WriteLeaseAsync(category, lease.ResourceKey, lease.Duration, new SetOptions { IfAbsent = true }, ResponseCode.LeaseNotAvailable)));
+        Task.WhenAll(
+            leaseRequests.Select(lease =>
+                WriteLeaseAsync(category, lease.ResourceKey, lease.Duration, new SetOptions { IfAbsent = true }, ResponseCode.LeaseNotAvailable)));
 
     public Task<AcquireLeaseResult[]> Renew(string category, AcquiredLease[] aquiredLeases) =>
-        Task.WhenAll(aquiredLeases.Select(lease => WriteLeaseAsync(category, lease.ResourceKey, lease.Duration, new SetOptions { IfVersion = VersionOf(lease) }, ResponseCode.InvalidToken)));
+        Task.WhenAll(
+            aquiredLeases.Select(lease =>
+                WriteLeaseAsync(category, lease.ResourceKey, lease.Duration, new SetOptions { IfVersion = VersionOf(lease) }, ResponseCode.InvalidToken)));
 
-    public Task Release(string category, AcquiredLease[] aquiredLeases) => Task.WhenAll(aquiredLeases.Select(lease => store.Entries.DeleteAsync(KeyOf(category, lease.ResourceKey), VersionOf(lease))));
+    public Task Release(string category, AcquiredLease[] aquiredLeases) =>
+        Task.WhenAll(aquiredLeases.Select(lease => store.Entries.DeleteAsync(KeyOf(category, lease.ResourceKey), VersionOf(lease))));
 
     private static string KeyOf(string category, string resource) => $"{SiloStore.KeyPrefix}leases/{Uri.EscapeDataString(category)}/{resource}";
 
@@ -28,10 +33,12 @@ internal sealed class GossipLeaseProvider(SiloStore store) : ILeaseProvider
         var start = TimeProvider.System.GetUtcNow().UtcDateTime;
         try
         {
-            var entry = await store.Entries.SetAsync(KeyOf(category, resource), MessagePayload.FromText($"{store.Silo}"), condition with { TimeToLive = duration }).ConfigureAwait(false);
+            var entry = await store.Entries.SetAsync(
+                KeyOf(category, resource), MessagePayload.FromText($"{store.Silo}"), condition with { TimeToLive = duration }).ConfigureAwait(false);
             return entry is null
                 ? new AcquireLeaseResult(new AcquiredLease(resource), conflictCode, failureException: null)
-                : new AcquireLeaseResult(new AcquiredLease(resource, duration, SiloStore.EtagOf(entry.Version), start), ResponseCode.OK, failureException: null);
+                : new AcquireLeaseResult(
+                    new AcquiredLease(resource, duration, SiloStore.EtagOf(entry.Version), start), ResponseCode.OK, failureException: null);
         }
         catch (GossipException e)
         {

@@ -7,24 +7,30 @@ internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
 {
     public Task StartAsync(CancellationToken cancellationToken = default) => store.WaitUntilReadableAsync(cancellationToken);
 
-    public async Task<ReminderTableData> ReadRows(GrainId grainId) => new((await ListAsync(ReminderRow.PrefixOf(grainId)).ConfigureAwait(false)).Where(reminder => reminder.GrainId == grainId));
+    public async Task<ReminderTableData> ReadRows(GrainId grainId) =>
+        new((await ListAsync(ReminderRow.PrefixOf(grainId)).ConfigureAwait(false)).Where(reminder => reminder.GrainId == grainId));
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end) =>
-        new((await ListAsync(ReminderRow.PrefixOf(begin, end)).ConfigureAwait(false)).Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
+        new((await ListAsync(ReminderRow.PrefixOf(begin, end)).ConfigureAwait(false)).Where(reminder =>
+            ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
-        await TranslateErrorsAsync(store.Entries.GetAsync(ReminderRow.KeyOf(grainId, reminderName))).ConfigureAwait(false) is { } entry && ReminderRow.TryRead(entry, out var reminder) ? reminder : null;
+        await TranslateErrorsAsync(store.Entries.GetAsync(ReminderRow.KeyOf(grainId, reminderName))).ConfigureAwait(false) is { } entry
+            && ReminderRow.TryRead(entry, out var reminder) ? reminder : null;
 
     /// <summary>Writes a reminder regardless of its etag, as Orleans' own reminder tables do.</summary>
     public async Task<string?> UpsertRow(ReminderEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        var written = await TranslateErrorsAsync(store.Entries.SetAsync(ReminderRow.KeyOf(entry.GrainId, entry.ReminderName), MessagePayload.FromText(ReminderRow.ValueOf(entry)))).ConfigureAwait(false);
+        var written = await TranslateErrorsAsync(
+            store.Entries.SetAsync(
+                ReminderRow.KeyOf(entry.GrainId, entry.ReminderName), MessagePayload.FromText(ReminderRow.ValueOf(entry)))).ConfigureAwait(false);
         return SiloStore.EtagOf(written!.Version);
     }
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) =>
-        SiloStore.VersionOf(eTag) is { } version && await TranslateErrorsAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version)).ConfigureAwait(false);
+        SiloStore.VersionOf(eTag) is { } version
+            && await TranslateErrorsAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version)).ConfigureAwait(false);
 
     public async Task TestOnlyClearTable()
     {
@@ -35,7 +41,9 @@ internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
     }
 
     private async Task<IEnumerable<ReminderEntry>> ListAsync(string prefix) =>
-        (await TranslateErrorsAsync(store.Entries.ListAsync(prefix)).ConfigureAwait(false)).Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null).OfType<ReminderEntry>();
+        (await TranslateErrorsAsync(store.Entries.ListAsync(prefix)).ConfigureAwait(false))
+            .Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null)
+            .OfType<ReminderEntry>();
 
     /// <summary>Converts store errors to Orleans' <c>ReminderException</c>, because Orleans can pass that type unchanged to a grain on another silo.</summary>
     private static async Task<T> TranslateErrorsAsync<T>(Task<T> call)

@@ -30,19 +30,28 @@ internal static class ReminderRow
     /// <summary>Whether the hash is in (begin, end]. The range wraps around when begin is not less than end.</summary>
     public static bool IsBetween(uint hash, uint begin, uint end) => begin < end ? hash > begin && hash <= end : hash > begin || hash <= end;
 
-    public static string ValueOf(ReminderEntry entry) => string.Create(CultureInfo.InvariantCulture, $"{DateTime.SpecifyKind(entry.StartAt, DateTimeKind.Utc):O} {entry.Period:c}");
+    public static string ValueOf(ReminderEntry entry) =>
+        string.Create(CultureInfo.InvariantCulture, $"{DateTime.SpecifyKind(entry.StartAt, DateTimeKind.Utc):O} {entry.Period:c}");
 
     /// <summary>Reads a reminder. Returns false for an entry in any other format, because one foreign entry must not stop all reminders.</summary>
     public static bool TryRead(StoreEntry entry, [NotNullWhen(true)] out ReminderEntry? reminder)
     {
         reminder = null;
         if (entry.Value.Kind == PayloadKind.Text
-            && entry.Key[KeyPrefix.Length..].Split('/', 3) is [{ Length: HashDigits }, var name, var grain] && GrainId.TryParse(grain, CultureInfo.InvariantCulture, out var id)
+            && entry.Key[KeyPrefix.Length..].Split('/', 3) is [{ Length: HashDigits }, var name, var grain]
+            && GrainId.TryParse(grain, CultureInfo.InvariantCulture, out var id)
             && entry.ReadText().Split(' ') is [var start, var period]
             && DateTime.TryParseExact(start, "O", CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var startAt)
             && TimeSpan.TryParseExact(period, "c", CultureInfo.InvariantCulture, out var parsedPeriod))
         {
-            reminder = new ReminderEntry { GrainId = id, ReminderName = Uri.UnescapeDataString(name), StartAt = startAt, Period = parsedPeriod, ETag = SiloStore.EtagOf(entry.Version) };
+            reminder = new ReminderEntry
+            {
+                GrainId = id,
+                ReminderName = Uri.UnescapeDataString(name),
+                StartAt = startAt,
+                Period = parsedPeriod,
+                ETag = SiloStore.EtagOf(entry.Version),
+            };
         }
 
         return reminder is not null;

@@ -14,7 +14,9 @@ internal sealed class SiloStore(IServiceProvider services)
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
     private readonly SiloNode _silo = services.GetService<SiloNode>()
-        ?? throw new OrleansConfigurationException("Gossip reminders, grain storage and leases are kept by the silos of a gossip cluster: call UseGossipClustering() on the silo, or set Orleans:Clustering:ProviderType to Gossip.");
+        ?? throw new OrleansConfigurationException(
+            "Gossip reminders, grain storage and leases are kept by the silos of a gossip cluster: "
+            + "call UseGossipClustering() on the silo, or set Orleans:Clustering:ProviderType to Gossip.");
 
     public GossipStore Entries => _silo.Node.Store;
 
@@ -42,7 +44,8 @@ internal sealed class SiloStore(IServiceProvider services)
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             var limit = _silo.Stopping.IsCancellationRequested ? "before the silo stopped" : $"within {timeout}";
-            throw new GossipClusteringException($"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", lastError ?? (Exception)e);
+            throw new GossipClusteringException(
+                $"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", lastError ?? (Exception)e);
         }
 
         async Task<bool> IsReadableAsync()

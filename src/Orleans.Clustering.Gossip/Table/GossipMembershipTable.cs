@@ -12,7 +12,11 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 /// <remarks>Each interface method forwards to a variant that takes a cancellation token. Later versions of Orleans define those variants.</remarks>
 internal sealed partial class GossipMembershipTable(
-    SiloNode silo, IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IOptions<ClusterMembershipOptions> membership, ILogger<GossipMembershipTable> logger) : IMembershipTable
+    SiloNode silo,
+    IOptions<GossipClusteringOptions> options,
+    IOptions<ClusterOptions> cluster,
+    IOptions<ClusterMembershipOptions> membership,
+    ILogger<GossipMembershipTable> logger) : IMembershipTable
 {
     private readonly JoinTurn _turn = new();
     private readonly TableSupersession _supersession = silo.Supersession;
@@ -28,7 +32,8 @@ internal sealed partial class GossipMembershipTable(
 
     public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) => InsertRowAsync(entry, tableVersion, CancellationToken.None);
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None);
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
+        UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None);
 
     public Task UpdateIAmAlive(MembershipEntry entry) => UpdateIAmAliveAsync(entry, CancellationToken.None);
 
@@ -65,7 +70,8 @@ internal sealed partial class GossipMembershipTable(
             await _turn.TakeAsync(Table, cancellationToken).ConfigureAwait(false);
         }
 
-        var (table, isCached) = await _shutdownFallback.ReadAsync(token => _supersession.StopHostIfSupersededAsync(Table.ReadAllAsync(token)), cancellationToken).ConfigureAwait(false);
+        var (table, isCached) = await _shutdownFallback.ReadAsync(
+            token => _supersession.StopHostIfSupersededAsync(Table.ReadAllAsync(token)), cancellationToken).ConfigureAwait(false);
 
         // A cached table is returned only during shutdown, when Orleans' next write will be skipped. Orleans still adds one to the version for that write.
         // Report the version one lower, so that Orleans arrives at a version that exists.
@@ -85,7 +91,8 @@ internal sealed partial class GossipMembershipTable(
         ArgumentNullException.ThrowIfNull(tableVersion);
         var (key, row, isDead) = (SiloRow.KeyOf(entry.SiloAddress), SiloRow.Write(entry), entry.Status == SiloStatus.Dead);
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        var succeeded = await _supersession.StopHostIfSupersededAsync(Table.InsertRowAsync(key, row, ToExpectedVersion(tableVersion), isDead, cancellationToken)).ConfigureAwait(false);
+        var succeeded = await _supersession.StopHostIfSupersededAsync(
+            Table.InsertRowAsync(key, row, ToExpectedVersion(tableVersion), isDead, cancellationToken)).ConfigureAwait(false);
         await EndTurnAsync(entry, succeeded).ConfigureAwait(false);
         return succeeded;
     }
@@ -98,7 +105,9 @@ internal sealed partial class GossipMembershipTable(
         var (key, row, isDead) = (SiloRow.KeyOf(entry.SiloAddress), SiloRow.Write(entry), entry.Status == SiloStatus.Dead);
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
         var succeeded = await _shutdownFallback.WriteAsync(
-            entry, token => _supersession.StopHostIfSupersededAsync(UpdateEvenIfTerminalAsync(key, row, etag, ToExpectedVersion(tableVersion), isDead, token)), cancellationToken).ConfigureAwait(false);
+            entry,
+            token => _supersession.StopHostIfSupersededAsync(UpdateEvenIfTerminalAsync(key, row, etag, ToExpectedVersion(tableVersion), isDead, token)),
+            cancellationToken).ConfigureAwait(false);
         await EndTurnAsync(entry, succeeded).ConfigureAwait(false);
         return succeeded;
     }
@@ -114,14 +123,17 @@ internal sealed partial class GossipMembershipTable(
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
     {
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        await _supersession.StopHostIfSupersededAsync(Table.CleanupDefunctAsync(beforeDate, SiloLastSeen.GetIfDead, TableCleanupScope.Terminal, cancellationToken)).ConfigureAwait(false);
+        await _supersession.StopHostIfSupersededAsync(
+            Table.CleanupDefunctAsync(beforeDate, SiloLastSeen.GetIfDead, TableCleanupScope.Terminal, cancellationToken)).ConfigureAwait(false);
     }
 
     public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken)
     {
         if (!string.Equals(clusterId, cluster.Value.ClusterId, StringComparison.Ordinal))
         {
-            throw new ArgumentException($"This is the table of cluster '{cluster.Value.ClusterId}', not of '{clusterId}', so nothing was deleted. Pass the ClusterId of this silo.", nameof(clusterId));
+            throw new ArgumentException(
+                $"This is the table of cluster '{cluster.Value.ClusterId}', not of '{clusterId}', so nothing was deleted. Pass the ClusterId of this silo.",
+                nameof(clusterId));
         }
 
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
@@ -132,7 +144,8 @@ internal sealed partial class GossipMembershipTable(
     /// Updates a row, even that of a dead silo. The underlying table marks such a row as terminal, and refuses to clear the mark. The update must still
     /// succeed, because <see cref="IMembershipTable.UpdateRow"/> may fail only for an outdated etag or a missing row.
     /// </summary>
-    private async Task<bool> UpdateEvenIfTerminalAsync(string key, byte[] row, string etag, global::Gossip.TableVersion version, bool isDead, CancellationToken cancellationToken)
+    private async Task<bool> UpdateEvenIfTerminalAsync(
+        string key, byte[] row, string etag, global::Gossip.TableVersion version, bool isDead, CancellationToken cancellationToken)
     {
         try
         {
@@ -182,11 +195,15 @@ internal sealed partial class GossipMembershipTable(
 
     private string DescribeInitializationFailure(TableUnavailableException? lastError)
     {
-        var seeds = options.Value.Seeds.Count == 0 ? "No seeds are configured" : $"The seeds are {string.Join(", ", options.Value.Seeds.Select(static seed => GossipAddress.Parse(seed)))}";
+        var seeds = options.Value.Seeds.Count == 0
+            ? "No seeds are configured"
+            : $"The seeds are {string.Join(", ", options.Value.Seeds.Select(static seed => GossipAddress.Parse(seed)))}";
         var found = silo.Node.State == GossipNodeState.Running
             ? $"{silo.Node.View.Present.Count() - 1} other members were found"
             : $"the node is {silo.Node.State}";
-        var headline = silo.IsStopping ? "The host stopped before the membership table could be used" : $"The membership table could not be used within {options.Value.InitializationTimeout}";
+        var headline = silo.IsStopping
+            ? "The host stopped before the membership table could be used"
+            : $"The membership table could not be used within {options.Value.InitializationTimeout}";
         return $"{headline}. {seeds}; {found}. {lastError?.Message ?? "No node answered."}";
     }
 

@@ -30,5 +30,6 @@ internal sealed class JoinTurn
         return ReplaceTurnAsync(null);
     }
 
-    private ValueTask ReplaceTurnAsync(IAsyncDisposable? turn) => Interlocked.Exchange(ref _turn, turn) is { } previous ? previous.DisposeAsync() : ValueTask.CompletedTask;
+    private ValueTask ReplaceTurnAsync(IAsyncDisposable? turn) =>
+        Interlocked.Exchange(ref _turn, turn) is { } previous ? previous.DisposeAsync() : ValueTask.CompletedTask;
 }

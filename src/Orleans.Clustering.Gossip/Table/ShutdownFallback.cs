@@ -91,7 +91,9 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
         {
             return await call(timeoutSource.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is TableUnavailableException or TableSupersededException or OperationCanceledException && !cancellationToken.IsCancellationRequested && MaySkipTable)
+        catch (Exception e)
+            when (e is TableUnavailableException or TableSupersededException or OperationCanceledException && !cancellationToken.IsCancellationRequested
+                && MaySkipTable)
         {
             throw new TimeoutException("The membership table did not answer during shutdown. If the call was a write, it may have been applied.", e);
         }
@@ -102,6 +104,7 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
     private bool MaySkipTable => silo.IsStopping && (silo.IsAlone || silo.Supersession.IsSuperseded) && _cachedTable is not null;
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
-        Message = "This silo is shutting down, but its status {Status} could not be written to the membership table. Either no other silo can be reached, or a successor replaced the table. Other silos will treat this silo as crashed.")]
+        Message = "This silo is shutting down, but its status {Status} could not be written to the membership table. "
+            + "Either no other silo can be reached, or a successor replaced the table. Other silos will treat this silo as crashed.")]
     private partial void LogNotWritten(SiloStatus status);
 }

@@ -56,7 +56,9 @@ internal static class SiloRow
             using var reader = new BinaryReader(new MemoryStream(row.ToArray(), writable: false), Encoding.UTF8);
             if (reader.ReadByte() is var version && version != Version)
             {
-                throw new InvalidDataException($"A silo's row has format {version}, but this version of the library reads only {Version}. Upgrade all silos to the newest library version in use in the cluster.");
+                throw new InvalidDataException(
+                    $"A silo's row has format {version}, but this version of the library reads only {Version}. "
+                    + "Upgrade all silos to the newest library version in use in the cluster.");
             }
 
             var entry = new MembershipEntry

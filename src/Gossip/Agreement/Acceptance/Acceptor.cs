@@ -135,7 +135,8 @@ internal sealed class Acceptor(AcceptorId self)
     }
 
     /// <summary>Creates one record with the whole durable state.</summary>
-    public CheckpointRecord CreateCheckpoint() => new(_bootstrapList, _bootstrapVoterId, AcceptedBallot, PromisedBallot, Value, PreviousValue, PreviousBallot, FollowedRegister);
+    public CheckpointRecord CreateCheckpoint() =>
+        new(_bootstrapList, _bootstrapVoterId, AcceptedBallot, PromisedBallot, Value, PreviousValue, PreviousBallot, FollowedRegister);
 
     /// <summary>Applies a record to the in-memory state. Called when the record is created, and again when it is replayed after a restart.</summary>
     public void Apply(AcceptorRecord record)
@@ -146,7 +147,9 @@ internal sealed class Acceptor(AcceptorId self)
                 PromisedBallot = promise.Ballot;
                 break;
             case AcceptRecord accept:
-                SetValue(accept.Value ?? accept.Delta.ApplyTo(Value) ?? throw new InvalidDataException("A record in the acceptor's log does not apply to the value before it."), accept.Ballot);
+                SetValue(
+                    accept.Value ?? accept.Delta.ApplyTo(Value)
+                        ?? throw new InvalidDataException("A record in the acceptor's log does not apply to the value before it."), accept.Ballot);
                 PromisedBallot = accept.NextBallot > accept.Ballot ? accept.NextBallot : accept.Ballot;
                 _history.Add(accept.Delta);
                 break;

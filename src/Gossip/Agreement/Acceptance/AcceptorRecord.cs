@@ -32,4 +32,11 @@ internal sealed record LeaveRecord(Lineage Lineage, Configuration Configuration)
 /// The complete durable state of the acceptor, which supersedes all earlier records. See <see cref="Acceptor"/> for the meaning of the fields.
 /// </summary>
 internal sealed record CheckpointRecord(
-    Guid BootstrapList, AcceptorId VoterId, Ballot Accepted, Ballot Promised, RegisterValue? Value, RegisterValue? PreviousValue = null, Ballot PreviousBallot = default, LeaveRecord? FollowedRegister = null) : AcceptorRecord;
+    Guid BootstrapList,
+    AcceptorId VoterId,
+    Ballot Accepted,
+    Ballot Promised,
+    RegisterValue? Value,
+    RegisterValue? PreviousValue = null,
+    Ballot PreviousBallot = default,
+    LeaveRecord? FollowedRegister = null) : AcceptorRecord;

@@ -47,7 +47,8 @@ internal sealed class Bootstrap
         };
         _assignment = _ownSlot < 0 ? null : new BootstrapAssignment(setup, List!, _ownSlot, InferredId, isSuccession: !parent.IsNone);
         WaitReason = !parent.IsNone
-            ? $"the bootstrap nodes must create a successor{(PreferredVoters is { } bootstrapNodes ? $" ({string.Join(", ", bootstrapNodes.Entries)})" : "")}; if they are lost for good, recover the {setup.Name} on a node that votes"
+            ? $"the bootstrap nodes must create a successor{(PreferredVoters is { } bootstrapNodes ? $" ({string.Join(", ", bootstrapNodes.Entries)})" : "")}; "
+                + $"if they are lost for good, recover the {setup.Name} on a node that votes"
             : _ownSlot < 0 && _setup.Bootstrap.Kind != BootstrapKind.Listed
             ? "no table was found, and this node does not create one: set Seeds to nodes of an existing cluster"
             : _setup.Bootstrap.Kind != BootstrapKind.Listed
@@ -109,7 +110,8 @@ internal sealed class Bootstrap
     /// <param name="isBound">Whether this node's acceptor has taken its slot in this list.</param>
     /// <param name="voters">The first voters, for <see cref="BootstrapStep.Create"/>.</param>
     /// <param name="isProposing">Whether this node is already proposing the new register.</param>
-    public BootstrapStep Update(long now, IReadOnlyCollection<AgreementPeer> peers, bool isBound, out ImmutableArray<AcceptorId> voters, bool isProposing = true)
+    public BootstrapStep Update(
+        long now, IReadOnlyCollection<AgreementPeer> peers, bool isBound, out ImmutableArray<AcceptorId> voters, bool isProposing = true)
     {
         voters = [];
         _startedAt = _startedAt == long.MinValue ? now : _startedAt;
@@ -146,7 +148,8 @@ internal sealed class Bootstrap
 
     /// <summary>Records why the store of this node cannot take its slot in the list.</summary>
     public void Refuse(string reason) =>
-        WaitReason = $"this node's store cannot take part, because {reason}: remove its data directory (unless you need the table in it), or continue without this node";
+        WaitReason =
+            $"this node's store cannot take part, because {reason}: remove its data directory (unless you need the table in it), or continue without this node";
 
     /// <summary>Gets the reason why this node must not vote for a new register yet, or null if it may.</summary>
     private string? FindObstacle(long now, IReadOnlyCollection<AgreementPeer> peers)
@@ -154,7 +157,8 @@ internal sealed class Bootstrap
         var reported = peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { IsObserver: false } notice } && PreventsNewRegister(notice.Lineage));
         if (reported is not null)
         {
-            return $"{reported.Address} knows an existing table ({reported.Notice!.Lineage}), so no new one is created; this node must reach that table's voters";
+            return $"{reported.Address} knows an existing table ({reported.Notice!.Lineage}), so no new one is created; "
+                + "this node must reach that table's voters";
         }
 
         var observed = peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { } notice } && PreventsNewRegister(notice.Lineage));
@@ -164,7 +168,8 @@ internal sealed class Bootstrap
             return $"the observer {observed.Address} remembers a table; this node waits a little longer in case that table still exists";
         }
 
-        return CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers)) ?? CheckSeeds(now, peers) ?? FindRival(peers) ?? FindMissingNodes(now, peers) ?? CheckVolatileStartDelay(now);
+        return CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers)) ?? CheckSeeds(now, peers) ?? FindRival(peers)
+            ?? FindMissingNodes(now, peers) ?? CheckVolatileStartDelay(now);
     }
 
     /// <summary>Gets the reason why the inferred list cannot create a register yet.</summary>
@@ -172,15 +177,20 @@ internal sealed class Bootstrap
     {
         var others = new BootstrapList(_setup.Cluster, OtherEntries);
         var presentPeers = peers.Where(peer => peer.IsPresent && others.IndexOf(peer.Address) >= 0).ToList();
-        if (presentPeers.Exists(peer => peer.Notice is { } notice && (notice.InferredBootstrapList == others.Id || (notice.BootstrapList == others.Id && notice.BootstrapIndex >= 0))))
+        if (presentPeers.Exists(peer =>
+            peer.Notice is { } notice && (notice.InferredBootstrapList == others.Id || (notice.BootstrapList == others.Id && notice.BootstrapIndex >= 0))))
         {
             return $"the bootstrap nodes {string.Join(", ", others.Entries)} have not created the table yet, or cannot be reached";
         }
 
-        const string remedy = $"list the same nodes in {nameof(GossipOptions.Seeds)} on every node, or set {nameof(GossipOptions.Table)}.{nameof(TableOptions.InitialNodes)} to the number of nodes that the cluster starts with";
-        return presentPeers.Find(peer => peer.Notice is { } notice && notice.InferredBootstrapList != _firstListId && notice.BootstrapList != _firstListId) is { } other
-            ? $"{other.Address} has different {nameof(GossipOptions.Seeds)} than this node, or never creates a table, so it is unclear which nodes create the first table: {remedy}"
-            : $"the first table needs all nodes listed in {nameof(GossipOptions.Seeds)}, and {_assignment!.MissingDescription} cannot be reached yet: start them, or {remedy}";
+        const string remedy = $"list the same nodes in {nameof(GossipOptions.Seeds)} on every node, "
+            + $"or set {nameof(GossipOptions.Table)}.{nameof(TableOptions.InitialNodes)} to the number of nodes that the cluster starts with";
+        return presentPeers.Find(peer =>
+            peer.Notice is { } notice && notice.InferredBootstrapList != _firstListId && notice.BootstrapList != _firstListId) is { } other
+            ? $"{other.Address} has different {nameof(GossipOptions.Seeds)} than this node, or never creates a table, "
+                + $"so it is unclear which nodes create the first table: {remedy}"
+            : $"the first table needs all nodes listed in {nameof(GossipOptions.Seeds)}, and {_assignment!.MissingDescription} cannot be reached yet: "
+                + $"start them, or {remedy}";
     }
 
     /// <summary>
@@ -188,9 +198,13 @@ internal sealed class Bootstrap
     /// that they created one.
     /// </summary>
     private string? CheckVolatileStartDelay(long now) =>
-        _setup.IsDurable || !_parent.IsNone || _setup.Bootstrap.Kind is not (BootstrapKind.Listed or BootstrapKind.Expected) || now - _startedAt >= _timing.VolatileStartDelay.Ticks
+        _setup.IsDurable || !_parent.IsNone || _setup.Bootstrap.Kind is not (BootstrapKind.Listed or BootstrapKind.Expected)
+            || now - _startedAt >= _timing.VolatileStartDelay.Ticks
             ? null
-            : string.Create(CultureInfo.InvariantCulture, $"this node has no data directory, so it first waits {_timing.VolatileStartDelay.TotalSeconds:0.#} s in case other members know a table from before its restart");
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"this node has no data directory, "
+                + $"so it first waits {_timing.VolatileStartDelay.TotalSeconds:0.#} s in case other members know a table from before its restart");
 
     /// <summary>
     /// Gets the reason to wait for the seeds before this node creates the register alone, or null. A node without a data directory cannot tell its first start
@@ -203,11 +217,15 @@ internal sealed class Bootstrap
             return null;
         }
 
-        var presentAddresses = peers.Where(peer => peer.IsPresent).Select(peer => peer.Address.ToString()).Append(_setup.Address.ToString()).ToHashSet(StringComparer.Ordinal);
+        var presentAddresses = peers.Where(peer => peer.IsPresent)
+            .Select(peer => peer.Address.ToString())
+            .Append(_setup.Address.ToString())
+            .ToHashSet(StringComparer.Ordinal);
         var missing = _setup.Bootstrap.Seeds.Where(seed => !presentAddresses.Contains(seed)).ToList();
         return missing.Count == 0 ? null : string.Create(
             CultureInfo.InvariantCulture,
-            $"the seeds {string.Join(", ", missing)} cannot be reached, and may know a table; this node creates one alone if they do not answer within {_timing.MissingNodesTimeout.TotalSeconds:0.#} s");
+            $"the seeds {string.Join(", ", missing)} cannot be reached, and may know a table; "
+            + $"this node creates one alone if they do not answer within {_timing.MissingNodesTimeout.TotalSeconds:0.#} s");
     }
 
     /// <summary>
@@ -226,12 +244,15 @@ internal sealed class Bootstrap
         }
 
         var rival = peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { OffersVote: true, BootstrapIndex: >= 0 } notice }
-            && notice.BootstrapList != List!.Id && (_parent.IsNone || (notice.BootstrapList != _firstListId && (notice.Lineage.IsNone || notice.Lineage.Incarnation == _parent.Incarnation))));
+            && notice.BootstrapList != List!.Id
+            && (_parent.IsNone || (notice.BootstrapList != _firstListId && (notice.Lineage.IsNone || notice.Lineage.Incarnation == _parent.Incarnation))));
         return rival?.Notice is not { } reported ? null
             : reported.Expect > 0 && _setup.Bootstrap.Kind == BootstrapKind.Expected ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{rival.Address} expects {reported.Expect} of {reported.ExpectOf} nodes, but this node expects {_setup.Bootstrap.Expected} of {_setup.Bootstrap.MaxNodes}, so two tables could be created: set the same {InitialNodes} on all nodes, or the same {Expect}")
-            : $"{rival.Address} has different bootstrap nodes than this node ({string.Join(", ", List!.Entries)}), so two tables could be created: set the same Seeds on all nodes";
+                $"{rival.Address} expects {reported.Expect} of {reported.ExpectOf} nodes, but this node expects {_setup.Bootstrap.Expected} of "
+                + $"{_setup.Bootstrap.MaxNodes}, so two tables could be created: set the same {InitialNodes} on all nodes, or the same {Expect}")
+            : $"{rival.Address} has different bootstrap nodes than this node ({string.Join(", ", List!.Entries)}), so two tables could be created: "
+                + "set the same Seeds on all nodes";
     }
 
     /// <summary>Whether a reported register prevents a new one. The lost register and its predecessors do not.</summary>
@@ -273,7 +294,9 @@ internal sealed class Bootstrap
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"more than {List!.Entries.Length} nodes {(_parent.IsNone ? "are present" : "are known")} as bootstrap nodes, {surplus.Address} among them, so two groups could each create a table: raise {InitialNodes} (or {Expect}) on all nodes{(_parent.IsNone ? "" : $", or recover the {_setup.Name} on a node that votes")}");
+                $"more than {List!.Entries.Length} nodes {(_parent.IsNone ? "are present" : "are known")} as bootstrap nodes, {surplus.Address} among them, "
+                + $"so two groups could each create a table: "
+                + $"raise {InitialNodes} (or {Expect}) on all nodes{(_parent.IsNone ? "" : $", or recover the {_setup.Name} on a node that votes")}");
         }
 
         var presentCount = _assignment.Present.Count;
@@ -284,7 +307,9 @@ internal sealed class Bootstrap
             return null;
         }
 
-        return string.Create(CultureInfo.InvariantCulture, $"{presentCount} of {List!.Entries.Length} bootstrap nodes are present, {RequiredCount} are needed; missing: {_assignment.MissingDescription}");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{presentCount} of {List!.Entries.Length} bootstrap nodes are present, {RequiredCount} are needed; missing: {_assignment.MissingDescription}");
     }
 
     private List<VoterCandidate> Candidates(IReadOnlyCollection<AgreementPeer> peers)

@@ -71,7 +71,9 @@ internal sealed class BootstrapAssignment
             .ToList();
         if (_isByNumber)
         {
-            SurplusNode = (_isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= _list.Entries.Length ? all[^1] : null;
+            SurplusNode = (_isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= _list.Entries.Length
+                ? all[^1]
+                : null;
             var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Notice!.Store));
             if (!isProposing)
             {
@@ -100,7 +102,8 @@ internal sealed class BootstrapAssignment
     /// <c>ExpectOf</c> counts, even if it is disconnected, unless it has left and had no durable store.
     /// </summary>
     private bool CountsForSuccessor(AgreementPeer peer) =>
-        peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == _setup.Bootstrap.Expected && notice.ExpectOf == _setup.Bootstrap.MaxNodes && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);
+        peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == _setup.Bootstrap.Expected && notice.ExpectOf == _setup.Bootstrap.MaxNodes
+            && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);
 
     /// <summary>Resolves conflicts in which several present stores share a slot. One store keeps the slot, and the others lose it.</summary>
     private void ResolveConflicts(List<AcceptorId> present)
@@ -124,7 +127,12 @@ internal sealed class BootstrapAssignment
         var taken = present.Where(_slots.ContainsKey).Select(acceptor => _slots[acceptor]).Append(OwnIndex).ToHashSet();
         foreach (var acceptor in present.Where(acceptor => !_slots.ContainsKey(acceptor)))
         {
-            var free = Enumerable.Range(0, _list.Entries.Length).Where(index => !taken.Contains(index)).OrderBy(index => !_slots.Any(assigned => assigned.Value == index && assigned.Key.Node == acceptor.Node)).ThenBy(index => _slots.ContainsValue(index)).Append(-1).First();
+            var free = Enumerable.Range(0, _list.Entries.Length)
+                .Where(index => !taken.Contains(index))
+                .OrderBy(index => !_slots.Any(assigned => assigned.Value == index && assigned.Key.Node == acceptor.Node))
+                .ThenBy(index => _slots.ContainsValue(index))
+                .Append(-1)
+                .First();
             if (free >= 0)
             {
                 _slots.Add(acceptor, free);

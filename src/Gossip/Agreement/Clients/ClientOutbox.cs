@@ -28,7 +28,12 @@ internal sealed class ClientOutbox
 /// <param name="SilentAcceptors">The acceptors that did not answer before the timeout.</param>
 /// <param name="WasBusy">Whether the last answer before the timeout was that the voters are overloaded.</param>
 internal sealed record ClientResult(
-    long Ticket, ClientStatus Status, ReadOnlyMemory<byte> Result = default, RegisterValue? Value = null, IReadOnlyList<AcceptorId>? SilentAcceptors = null, bool WasBusy = false);
+    long Ticket,
+    ClientStatus Status,
+    ReadOnlyMemory<byte> Result = default,
+    RegisterValue? Value = null,
+    IReadOnlyList<AcceptorId>? SilentAcceptors = null,
+    bool WasBusy = false);
 
 internal enum ClientStatus
 {

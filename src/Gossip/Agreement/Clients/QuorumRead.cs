@@ -37,7 +37,8 @@ internal sealed class QuorumRead
     /// <param name="dataSource">The acceptor that is asked for the data that the reader lacks. The others send only their positions.</param>
     /// <param name="tag">A number that the replies echo, to tell them from replies to other queries.</param>
     /// <param name="requests">Receives the requests.</param>
-    public static QuorumRead Begin(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag, List<AcceptorRequest> requests)
+    public static QuorumRead Begin(
+        RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag, List<AcceptorRequest> requests)
     {
         foreach (var acceptor in configuration.Acceptors)
         {

@@ -250,7 +250,11 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
     private void Begin(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, TimeSpan minTimeout = default)
     {
-        var pending = new PendingChange(new ChangeId(self, ++_sequence), body, ticket, deadline) { BeganAt = now, AttemptTimeout = TimeSpan.FromTicks(Math.Max(GetInitialTimeout().Ticks, minTimeout.Ticks)) };
+        var pending = new PendingChange(new ChangeId(self, ++_sequence), body, ticket, deadline)
+        {
+            BeganAt = now,
+            AttemptTimeout = TimeSpan.FromTicks(Math.Max(GetInitialTimeout().Ticks, minTimeout.Ticks)),
+        };
         _pending.Add(pending.Id.Sequence, pending);
         Send(now, pending, takeOver: false);
     }
@@ -259,7 +263,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// Gets the initial timeout of a change, which grows with the average duration of a change. With a fixed timeout, overloaded voters would be asked to
     /// take over again and again, which would add to their load.
     /// </summary>
-    private TimeSpan GetInitialTimeout() => TimeSpan.FromTicks(Math.Clamp(2 * _averageDuration, timing.Timeout.Ticks, Math.Max(timing.Timeout.Ticks, timing.TimeoutMax.Ticks)));
+    private TimeSpan GetInitialTimeout() =>
+        TimeSpan.FromTicks(Math.Clamp(2 * _averageDuration, timing.Timeout.Ticks, Math.Max(timing.Timeout.Ticks, timing.TimeoutMax.Ticks)));
 
     private void CompleteWithAnswer(long now, PendingChange pending, ClientStatus status, ProposalAnswer answer)
     {
@@ -296,7 +301,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
         // The coordinator is probably still working if it has decided other changes since this one was sent, or has just received a burst. The missing answer
         // then means that it is overloaded or that a message was lost, and a takeover would only add to the voters' load.
-        var isSlow = !pending.IsPausing && pending.Target == Leader && (_answeredAt > pending.SentAt || now - pending.SentAt < _pending.Count * SilenceTicksPerChange);
+        var isSlow = !pending.IsPausing && pending.Target == Leader
+            && (_answeredAt > pending.SentAt || now - pending.SentAt < _pending.Count * SilenceTicksPerChange);
         if (!pending.IsPausing)
         {
             pending.AttemptTimeout = TimeSpan.FromTicks(Math.Min(pending.AttemptTimeout.Ticks * 2, timing.TimeoutMax.Ticks));
@@ -331,7 +337,9 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         pending.TakeOverOnRetry = true;
         pending.RetryAt = now + pending.AttemptTimeout.Ticks + random.NextTicks(pending.AttemptTimeout.Ticks / 2);
         var change = new Change(pending.Id, FirstOutstanding, pending.Body);
-        outbox.Proposals.Add((pending.Target, new Proposal(change, TimeSpan.FromTicks(pending.Deadline - now), takeOver, Known?.Position ?? Position.None, Register.Epoch > 0 ? Register.Id : Guid.Empty)));
+        var remaining = TimeSpan.FromTicks(pending.Deadline - now);
+        var registerId = Register.Epoch > 0 ? Register.Id : Guid.Empty;
+        outbox.Proposals.Add((pending.Target, new Proposal(change, remaining, takeOver, Known?.Position ?? Position.None, registerId)));
     }
 
     private void ForgetLeader(NodeId node)
@@ -364,41 +372,5 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
 
         return voters[0].Node;
-    }
-
-    /// <summary>A change that has not been answered yet. Ticket 0 marks the empty change that the client itself sends after an inconclusive read.</summary>
-    private sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long ticket, long deadline)
-    {
-        public ChangeId Id { get; } = id;
-
-        public ReadOnlyMemory<byte> Body { get; } = body;
-
-        public long Ticket { get; } = ticket;
-
-        public long Deadline { get; } = deadline;
-
-        public long BeganAt { get; init; }
-
-        public NodeId Target { get; set; }
-
-        public bool IsSent { get; set; }
-
-        /// <summary>When the change was last sent.</summary>
-        public long SentAt { get; set; }
-
-        /// <summary>
-        /// Whether the retry is being delayed, because a proposer was busy or was not the coordinator. No node is working on the change during the pause.
-        /// </summary>
-        public bool IsPausing { get; set; }
-
-        public bool TakeOverOnRetry { get; set; }
-
-        public long RetryAt { get; set; }
-
-        /// <summary>The timeout of the next attempt.</summary>
-        public TimeSpan AttemptTimeout { get; set; }
-
-        /// <summary>The number of redirects since the last pause or timeout.</summary>
-        public int Hops { get; set; }
     }
 }

@@ -18,4 +18,5 @@ internal sealed record Proposal(Change Change, TimeSpan Remaining, bool TakeOver
 /// a delta only if recent batches are enough to bring the client up to date.
 /// </param>
 /// <param name="Ballot">The ballot in which the value was chosen.</param>
-internal sealed record ProposalAnswer(ChangeId Id, Verdict Verdict, ReadOnlyMemory<byte> Result = default, NodeInstance Leader = default, ValueDelta? Delta = null, Ballot Ballot = default);
+internal sealed record ProposalAnswer(
+    ChangeId Id, Verdict Verdict, ReadOnlyMemory<byte> Result = default, NodeInstance Leader = default, ValueDelta? Delta = null, Ballot Ballot = default);

@@ -42,7 +42,8 @@ internal sealed partial class Proposer
     public bool TryReconfigure(long now, ImmutableArray<AcceptorId> voters)
     {
         _now = now;
-        if (_phase is not (Phase.Leading or Phase.Accepting) || IsSealing || _nextVoters.AsSpan().SequenceEqual(voters.AsSpan()) || _chosen is null || voters.IsEmpty || voters.Length > Configuration.MaxAcceptors)
+        if (_phase is not (Phase.Leading or Phase.Accepting) || IsSealing || _nextVoters.AsSpan().SequenceEqual(voters.AsSpan()) || _chosen is null
+            || voters.IsEmpty || voters.Length > Configuration.MaxAcceptors)
         {
             return false;
         }
@@ -67,7 +68,9 @@ internal sealed partial class Proposer
         foreach (var voter in _nextVoters.Where(voter => !_staged.Contains(voter)))
         {
             // A voter of this epoch already has the value. It is only asked whether it is present.
-            AcceptorRequest request = _configuration!.Contains(voter) ? new Query(chosen.Value.Position, WantsDelta: false) : new Stage(chosen.Ballot, chosen.Value);
+            AcceptorRequest request = _configuration!.Contains(voter)
+                ? new Query(chosen.Value.Position, WantsDelta: false)
+                : new Stage(chosen.Ballot, chosen.Value);
             Responses.OnRequest(voter, _now);
             outbox.Requests.Add(request with { Register = _register, To = voter, Tag = _stageTag });
         }

@@ -7,7 +7,8 @@ namespace Gossip.Agreement;
 /// other proposer can take over at any time, which affects speed but not correctness.
 /// </summary>
 /// <remarks>Pure (no I/O or clocks). The owner processes the <see cref="ProposerOutbox"/> after each call.</remarks>
-internal sealed partial class Proposer(NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
+internal sealed partial class Proposer(
+    NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
 {
     /// <summary>The maximum number of pending changes.</summary>
     private const int MaxWaiting = 65536;

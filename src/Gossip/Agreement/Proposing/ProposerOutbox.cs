@@ -34,7 +34,8 @@ internal sealed class ProposerOutbox
 /// <param name="Value">The chosen value after the round, for a decided change.</param>
 /// <param name="Ballot">The ballot in which the value was chosen.</param>
 /// <param name="Leader">The other proposer to ask, if any.</param>
-internal readonly record struct ProposalOutcome(long Ticket, Verdict Verdict, ReadOnlyMemory<byte> Result = default, RegisterValue? Value = null, Ballot Ballot = default, NodeInstance Leader = default);
+internal readonly record struct ProposalOutcome(
+    long Ticket, Verdict Verdict, ReadOnlyMemory<byte> Result = default, RegisterValue? Value = null, Ballot Ballot = default, NodeInstance Leader = default);
 
 /// <summary>The outcome of a change. The numbers are part of the wire format.</summary>
 internal enum Verdict

@@ -24,7 +24,9 @@ internal sealed record ProposerTiming
     /// <summary>How long new voters have to acknowledge the register's value. After that, the change of the voters fails.</summary>
     public TimeSpan StageTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time after which the value is resent to a new voter. It is longer than <see cref="ResendInterval"/>, because the value can be large.</summary>
+    /// <summary>
+    /// The time after which the value is resent to a new voter. It is longer than <see cref="ResendInterval"/>, because the value can be large.
+    /// </summary>
     public TimeSpan StageResendInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the results of an idle client session are kept to answer retries. It is twice the longest timeout of a change.</summary>

@@ -21,7 +21,8 @@ internal sealed class Batch
     public Sessions? Inherited { get; init; }
 
     /// <summary>
-    /// A change that the coordinator makes itself, without a client (see <see cref="IRegisterMaintenance.GetDueChange"/>). It is applied before <see cref="Changes"/>.
+    /// A change that the coordinator makes itself, without a client (see <see cref="IRegisterMaintenance.GetDueChange"/>). It is applied before
+    /// <see cref="Changes"/>.
     /// </summary>
     public ReadOnlyMemory<byte> Maintenance { get; init; }
 

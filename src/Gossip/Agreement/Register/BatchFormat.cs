@@ -54,7 +54,15 @@ internal static class BatchFormat
             }
         }
 
-        batch = new Batch { NewLineage = newLineage, Inherited = inherited, Maintenance = maintenanceChange, Changes = changes.ToImmutable(), Expired = expired.ToImmutable(), Seal = seal.ToImmutable() };
+        batch = new Batch
+        {
+            NewLineage = newLineage,
+            Inherited = inherited,
+            Maintenance = maintenanceChange,
+            Changes = changes.ToImmutable(),
+            Expired = expired.ToImmutable(),
+            Seal = seal.ToImmutable(),
+        };
         return good && !reader.Malformed;
     }
 

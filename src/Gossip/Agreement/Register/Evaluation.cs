@@ -80,7 +80,15 @@ internal sealed class Evaluation(RegisterValue start)
     /// <summary>Builds a batch from the applied changes and the other effects of the round. Returns the batch and the resulting value.</summary>
     public (Batch Batch, RegisterValue Value) Finish(Lineage newLineage, ImmutableArray<NodeInstance> expired, ImmutableArray<AcceptorId> seal)
     {
-        var batch = new Batch { NewLineage = newLineage, Inherited = _inherited, Maintenance = _maintenanceChange, Changes = _appliedChanges.ToImmutable(), Expired = expired, Seal = seal };
+        var batch = new Batch
+        {
+            NewLineage = newLineage,
+            Inherited = _inherited,
+            Maintenance = _maintenanceChange,
+            Changes = _appliedChanges.ToImmutable(),
+            Expired = expired,
+            Seal = seal,
+        };
         if (batch.IsIdentity)
         {
             return (Batch.Identity, start);
@@ -99,7 +107,8 @@ internal sealed class Evaluation(RegisterValue start)
             return true;
         }
 
-        if (start.NextConfiguration is not null || (!batch.NewLineage.IsNone && !start.Lineage.IsNone) || (batch.Inherited is not null && batch.NewLineage.IsNone) || batch.Seal.Length > Configuration.MaxAcceptors)
+        if (start.NextConfiguration is not null || (!batch.NewLineage.IsNone && !start.Lineage.IsNone)
+            || (batch.Inherited is not null && batch.NewLineage.IsNone) || batch.Seal.Length > Configuration.MaxAcceptors)
         {
             return false;
         }

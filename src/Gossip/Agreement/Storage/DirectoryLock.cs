@@ -39,7 +39,8 @@ internal static class DirectoryLock
         lockFile.Dispose();
         throw new TableStoreException(
             TableStoreFailure.NotLockable,
-            $"File locks have no effect in the data directory '{path}', so two nodes could use it at the same time and lose data. Use a file system with locks, "
+            $"File locks have no effect in the data directory '{path}', so two nodes could use it at the same time and lose data. "
+            + "Use a file system with locks, "
             + "and do not set DOTNET_SYSTEM_IO_DISABLEFILELOCKING or System.IO.DisableFileLocking.");
     }
 

@@ -57,7 +57,8 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// A random value that identifies this opening of the store. See <see cref="StoreIdentity.OpenToken"/>. Default: <paramref name="newId"/>.
     /// </param>
     /// <exception cref="TableStoreException">The directory cannot be used. The message names the cause and what to do.</exception>
-    public static DirectoryStore Open(string path, NodeId node, Guid newId, ValueFormat values, long checkpointBytes = CheckpointBytes, StoreLabel? label = null, Guid? openToken = null)
+    public static DirectoryStore Open(
+        string path, NodeId node, Guid newId, ValueFormat values, long checkpointBytes = CheckpointBytes, StoreLabel? label = null, Guid? openToken = null)
     {
         var directory = StoreDirectory.Open(path, node, newId, openToken ?? newId, label);
         try

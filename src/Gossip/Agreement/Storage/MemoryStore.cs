@@ -12,7 +12,8 @@ internal sealed class MemoryStore(Guid id) : IAcceptorStore
 
     public IReadOnlyList<AcceptorRecord> Recovered => [];
 
-    public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken) => ValueTask.CompletedTask;
+    public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken) =>
+        ValueTask.CompletedTask;
 
     public void MarkOutdated()
     {

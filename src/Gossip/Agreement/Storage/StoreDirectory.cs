@@ -196,7 +196,8 @@ internal sealed class StoreDirectory : IDisposable
         return identity.IsOutdated
             ? throw new TableStoreException(
                 TableStoreFailure.Superseded,
-                $"The data directory '{path}' is outdated: another copy of it has been in use, and has recorded votes that this copy lacks. Move this directory away and start the node with an empty one. The node then gets the table from the other members.")
+                $"The data directory '{path}' is outdated: another copy of it has been in use, and has recorded votes that this copy lacks. "
+                + "Move this directory away and start the node with an empty one. The node then gets the table from the other members.")
             : identity;
     }
 
@@ -215,12 +216,15 @@ internal sealed class StoreDirectory : IDisposable
 
     private static TableStoreException Unwritable(string path, Exception inner) => new(
         TableStoreFailure.Unwritable,
-        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. Free up disk space, repair the directory, or choose another one ({nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}).",
+        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. "
+        + $"Free up disk space, repair the directory, or choose another one ({nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}).",
         inner);
 
     private static TableStoreException Damaged(string path, string file, string problem) => new(
         TableStoreFailure.Damaged,
-        $"In the data directory '{path}', the file '{file}' {problem}. A crash cannot cause such damage, so it is not repaired: voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. The node then gets the table from the other members.");
+        $"In the data directory '{path}', the file '{file}' {problem}. A crash cannot cause such damage, so it is not repaired: "
+        + "voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. "
+        + "The node then gets the table from the other members.");
 
     private string LogPath(long number) => Path.Combine(_path, string.Create(CultureInfo.InvariantCulture, $"{LogPrefix}{number}"));
 

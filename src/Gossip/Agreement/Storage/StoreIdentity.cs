@@ -14,7 +14,8 @@ namespace Gossip.Agreement;
 /// <param name="Label">
 /// The configured names of the node and its cluster. Null if the directory was written by a library version that did not store them.
 /// </param>
-internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long OpenCount, bool IsOutdated = false, Guid OpenToken = default, StoreLabel? Label = null)
+internal sealed record StoreIdentity(
+    int Version, Guid Store, NodeId Node, long OpenCount, bool IsOutdated = false, Guid OpenToken = default, StoreLabel? Label = null)
 {
     public const int CurrentVersion = 1;
 
@@ -89,7 +90,8 @@ internal sealed record StoreIdentity(int Version, Guid Store, NodeId Node, long 
             }
         }
 
-        identity = new StoreIdentity(version, store, node, (long)openCount, isOutdated, openToken, cluster.Length > 0 ? new StoreLabel(cluster, service, name) : null);
+        identity = new StoreIdentity(
+            version, store, node, (long)openCount, isOutdated, openToken, cluster.Length > 0 ? new StoreLabel(cluster, service, name) : null);
         return good && !reader.Malformed && version > 0;
     }
 }

@@ -22,7 +22,8 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
             return directory.Identity.OpenCount == 0 ? Create() : throw directory.Damaged("checkpoint", "is missing");
         }
 
-        if (!LogFrame.TryRead(checkpoint, out var number, out var inner) || !LogFrame.TryRead(inner, out var sequence, out var record) || !format.TryRead(record, out var first))
+        if (!LogFrame.TryRead(checkpoint, out var number, out var inner) || !LogFrame.TryRead(inner, out var sequence, out var record)
+            || !format.TryRead(record, out var first))
         {
             throw directory.Damaged("checkpoint", "cannot be read");
         }

@@ -21,14 +21,17 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
     /// <summary>Assesses the loss from what this node knows.</summary>
     public static QuorumLoss Assess(Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
     {
-        ImmutableArray<AcceptorId> lost = [.. configuration.Acceptors.Where(voter => IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
+        ImmutableArray<AcceptorId> lost =
+            [.. configuration.Acceptors.Where(voter => IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
         var isProven = lost.Length >= configuration.Majority;
         var isSuspected = isProven || configuration.Acceptors.Count(voter => IsLost(voter, peer => peer.MayHaveLost(voter))) >= configuration.Majority;
         return new QuorumLoss(lost, isProven, isSuspected, isProven
-            ? [.. peers.Values.Where(peer => !peer.IsPresent && peer.Notice is { OffersVote: true } notice && !(peer.Presence == PeerPresence.Left && !notice.IsDurable))]
+            ? [.. peers.Values.Where(peer =>
+                !peer.IsPresent && peer.Notice is { OffersVote: true } notice && !(peer.Presence == PeerPresence.Left && !notice.IsDurable))]
             : []);
 
-        bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> predicate) => voter.Node == self.Node ? voter != self : peers.TryGetValue(voter.Node, out var peer) && predicate(peer);
+        bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> predicate) =>
+            voter.Node == self.Node ? voter != self : peers.TryGetValue(voter.Node, out var peer) && predicate(peer);
     }
 
     /// <summary>
@@ -37,6 +40,7 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
     /// </summary>
     public static bool IsQuorate(Configuration configuration, Lineage lineage, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
         configuration.Acceptors.Count(voter => voter == self
-            || (peers.TryGetValue(voter.Node, out var peer) && peer is { IsPresent: true, Notice: { OffersVote: true } notice } && notice.Store == voter.Store && notice.Lineage.Incarnation == lineage.Incarnation))
+            || (peers.TryGetValue(voter.Node, out var peer) && peer is { IsPresent: true, Notice: { OffersVote: true } notice } && notice.Store == voter.Store
+                && notice.Lineage.Incarnation == lineage.Incarnation))
         >= configuration.Majority;
 }

@@ -27,7 +27,8 @@ internal readonly record struct StoreObservation(Guid Store, long OpenCount, ulo
     /// <summary>
     /// Whether this observation shows that the given process must not vote with its store, because another copy of the store has been in use.
     /// </summary>
-    public bool ProvesOutdated(Guid store, long openCount, ulong generation) => store == Store && (IsDuplicated || OpenCount > openCount || (OpenCount == openCount && Generation != generation));
+    public bool ProvesOutdated(Guid store, long openCount, ulong generation) =>
+        store == Store && (IsDuplicated || OpenCount > openCount || (OpenCount == openCount && Generation != generation));
 
     public void Write(ref WireWriter writer, int field)
     {

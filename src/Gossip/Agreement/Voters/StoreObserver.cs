@@ -36,7 +36,9 @@ internal sealed class StoreObserver
             }
         }
 
-        ImmutableArray<StoreObservation> reported = [.. (configuration?.Acceptors ?? []).Where(voter => _seen.TryGetValue(voter.Node, out var seen) && seen.Store == voter.Store).Select(voter => _seen[voter.Node])];
+        ImmutableArray<StoreObservation> reported = [.. (configuration?.Acceptors ?? [])
+            .Where(voter => _seen.TryGetValue(voter.Node, out var seen) && seen.Store == voter.Store)
+            .Select(voter => _seen[voter.Node])];
         if (!reported.SequenceEqual(Observations))
         {
             Observations = reported;

@@ -26,7 +26,8 @@ internal static class VoterPolicy
     /// <param name="current">The current voters.</param>
     /// <param name="voters">The state of each current voter.</param>
     /// <param name="candidates">All nodes that are able to vote, including the current voters.</param>
-    public static ImmutableArray<AcceptorId>? Decide(Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates)
+    public static ImmutableArray<AcceptorId>? Decide(
+        Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates)
     {
         if (TryDecide(current, voters, candidates, out var next))
         {
@@ -41,7 +42,11 @@ internal static class VoterPolicy
     }
 
     /// <summary>Chooses the voters. Returns false when too few of them would be serving.</summary>
-    private static bool TryDecide(Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, out ImmutableArray<AcceptorId>? decided)
+    private static bool TryDecide(
+        Configuration current,
+        IReadOnlyDictionary<AcceptorId, VoterState> voters,
+        IReadOnlyCollection<VoterCandidate> candidates,
+        out ImmutableArray<AcceptorId>? decided)
     {
         var kept = current.Acceptors.Where(acceptor => StateOf(acceptor) != VoterState.Replaceable).ToList();
         var candidatesById = candidates.ToDictionary(candidate => candidate.Acceptor);
@@ -49,7 +54,9 @@ internal static class VoterPolicy
         var size = SizeFor(kept.Count + free.Count);
 
         var next = new List<AcceptorId>();
-        foreach (var voter in kept.OrderBy(voter => StateOf(voter)).ThenBy(voter => candidatesById.TryGetValue(voter, out var candidate) && candidate.IsBootstrapNode ? 0 : 1).ThenBy(voter => voter.Node))
+        foreach (var voter in kept.OrderBy(voter => StateOf(voter))
+            .ThenBy(voter => candidatesById.TryGetValue(voter, out var candidate) && candidate.IsBootstrapNode ? 0 : 1)
+            .ThenBy(voter => voter.Node))
         {
             if (next.Count < size)
             {

@@ -71,7 +71,9 @@ internal sealed class VoterShutdown(VoterTiming timing)
             _isSecondQuery = areEnough;
             _staying.Clear();
             _tag++;
-            requests.AddRange(others.Select(acceptor => (acceptor.Node, (AcceptorRequest)new Query(Position.None, WantsDelta: false) { Register = register, To = acceptor, Tag = _tag })));
+            requests.AddRange(
+                others.Select(acceptor =>
+                    (acceptor.Node, (AcceptorRequest)new Query(Position.None, WantsDelta: false) { Register = register, To = acceptor, Tag = _tag })));
         }
 
         return null;

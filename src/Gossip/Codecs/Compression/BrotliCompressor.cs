@@ -28,8 +28,10 @@ public sealed class BrotliCompressor : IPayloadCompressor
     public string Name => "brotli";
 
     /// <inheritdoc/>
-    public bool TryCompress(ReadOnlySpan<byte> source, Span<byte> destination, out int written) => BrotliEncoder.TryCompress(source, destination, out written, Quality, Window);
+    public bool TryCompress(ReadOnlySpan<byte> source, Span<byte> destination, out int written) =>
+        BrotliEncoder.TryCompress(source, destination, out written, Quality, Window);
 
     /// <inheritdoc/>
-    public bool TryDecompress(ReadOnlySpan<byte> source, Span<byte> destination) => BrotliDecoder.TryDecompress(source, destination, out var written) && written == destination.Length;
+    public bool TryDecompress(ReadOnlySpan<byte> source, Span<byte> destination) =>
+        BrotliDecoder.TryDecompress(source, destination, out var written) && written == destination.Length;
 }

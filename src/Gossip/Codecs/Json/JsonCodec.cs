@@ -48,7 +48,8 @@ public sealed class JsonCodec : IMessageCodec
     {
         try
         {
-            return JsonSerializer.Deserialize(encoded.Span, GetRequiredContract(contract)) ?? throw new PayloadException($"The payload is null instead of {typeof(T)}.");
+            return JsonSerializer.Deserialize(encoded.Span, GetRequiredContract(contract))
+                ?? throw new PayloadException($"The payload is null instead of {typeof(T)}.");
         }
         catch (Exception e) when (e is not PayloadException)
         {

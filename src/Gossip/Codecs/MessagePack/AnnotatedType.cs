@@ -7,7 +7,8 @@ namespace Gossip.Codecs;
 /// <summary>
 /// Inspects types with MessagePack-CSharp attributes for data that the generated formatters would silently lose: private members and derived types.
 /// </summary>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only used where code can be generated at run time, which is not possible in trimmed programs.")]
+[UnconditionalSuppressMessage(
+    "Trimming", "IL2070", Justification = "Only used where code can be generated at run time, which is not possible in trimmed programs.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "As above.")]
 internal static class AnnotatedType
 {
@@ -58,18 +59,22 @@ internal static class AnnotatedType
     {
         var nextKey = declared.GetCustomAttributes<UnionAttribute>().Select(static union => union.Key + 1).DefaultIfEmpty().Max();
         return new PayloadException(
-            $"{actual} is sent as its base type {declared}, and would lose its members. Add [Union({nextKey}, typeof({actual.Name}))] to {declared.Name}, which must be abstract. Alternatively, register {actual.Name} and send the object as that type.");
+            $"{actual} is sent as its base type {declared}, and would lose its members. Add [Union({nextKey}, typeof({actual.Name}))] to {declared.Name}, "
+            + $"which must be abstract. Alternatively, register {actual.Name} and send the object as that type.");
     }
 
     private static bool HasKey(MemberInfo member, bool usesNamesAsKeys) => member.IsDefined(typeof(KeyAttribute))
-        || (usesNamesAsKeys && member is PropertyInfo { GetMethod.IsPublic: true } or FieldInfo { IsPublic: true } && !member.IsDefined(typeof(IgnoreMemberAttribute)));
+        || (usesNamesAsKeys && member is PropertyInfo { GetMethod.IsPublic: true } or FieldInfo { IsPublic: true }
+            && !member.IsDefined(typeof(IgnoreMemberAttribute)));
 
     /// <summary>
     /// Whether a constructor may set a member. MessagePack-CSharp matches a parameter to a member by name, or by comparing its position with the member's
     /// integer key.
     /// </summary>
-    private static bool IsSetByConstructor(Type type, MemberInfo member) => type.GetConstructors().SelectMany(static constructor => constructor.GetParameters()).Any(parameter =>
-        string.Equals(parameter.Name, member.Name, StringComparison.OrdinalIgnoreCase) || parameter.Position == member.GetCustomAttribute<KeyAttribute>()?.IntKey);
+    private static bool IsSetByConstructor(Type type, MemberInfo member) => type.GetConstructors().SelectMany(static constructor =>
+        constructor.GetParameters()).Any(parameter =>
+        string.Equals(parameter.Name, member.Name, StringComparison.OrdinalIgnoreCase)
+            || parameter.Position == member.GetCustomAttribute<KeyAttribute>()?.IntKey);
 
     private static PayloadException CreateNoSetterException(MemberInfo member) =>
         new($"the receiver cannot set {member.Name}. Add a setter to it, or a public constructor with a parameter for it");

@@ -19,7 +19,10 @@ internal sealed class CollisionGuard<T> : IEqualityComparer<T>
             return true;
         }
 
-        return ++_collisions <= MaxCollisions ? false : throw new PayloadException($"Too many keys of type {typeof(T)} have the same hash code. An attacker may have chosen them to slow down this node.");
+        return ++_collisions <= MaxCollisions
+            ? false
+            : throw new PayloadException(
+                $"Too many keys of type {typeof(T)} have the same hash code. An attacker may have chosen them to slow down this node.");
     }
 
     public int GetHashCode(T key)

@@ -12,7 +12,8 @@ namespace Gossip.Codecs;
 /// writes the type as an array.
 /// </param>
 /// <param name="losslessTypes">The runtime types that the formatter writes without losing members. Null to accept all types.</param>
-internal sealed class FormatterConverter<T>(IMessagePackFormatter<T> formatter, MessagePackSerializerOptions options, Lazy<MessagePackConverter>? mapFallback, Type[]? losslessTypes)
+internal sealed class FormatterConverter<T>(
+    IMessagePackFormatter<T> formatter, MessagePackSerializerOptions options, Lazy<MessagePackConverter>? mapFallback, Type[]? losslessTypes)
     : MessagePackConverter<T>
 {
     public override void Write(ref MessagePackWriter writer, T value)
@@ -26,7 +27,9 @@ internal sealed class FormatterConverter<T>(IMessagePackFormatter<T> formatter, 
     }
 
     public override T Read(ref MessagePackReader reader) =>
-        mapFallback is not null && reader.NextType == MessagePackType.Map ? (T)mapFallback.Value.ReadObject(ref reader) : formatter.Deserialize(ref reader.Inner, options);
+        mapFallback is not null && reader.NextType == MessagePackType.Map
+            ? (T)mapFallback.Value.ReadObject(ref reader)
+            : formatter.Deserialize(ref reader.Inner, options);
 }
 
 /// <summary>

@@ -127,7 +127,8 @@ internal sealed class JsonElementConverter : MessagePackConverter
                 json.WriteStartObject();
                 for (var left = reader.ReadMapHeader(); left > 0; left--)
                 {
-                    json.WritePropertyName(reader.NextType == MessagePackType.Integer ? reader.ReadInteger<Int128>().ToString(CultureInfo.InvariantCulture) : reader.ReadString());
+                    json.WritePropertyName(
+                        reader.NextType == MessagePackType.Integer ? reader.ReadInteger<Int128>().ToString(CultureInfo.InvariantCulture) : reader.ReadString());
                     Read(ref reader, json);
                 }
 

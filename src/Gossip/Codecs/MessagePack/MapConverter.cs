@@ -3,7 +3,8 @@ using System.Collections;
 namespace Gossip.Codecs;
 
 /// <summary>Converts dictionaries to and from maps. If a map contains a key twice, the last value wins.</summary>
-internal sealed class MapConverter<TKey, TValue>(Type type, MessagePackSlot key, MessagePackSlot value, Func<Dictionary<TKey, TValue>, object> build) : MessagePackConverter
+internal sealed class MapConverter<TKey, TValue>(Type type, MessagePackSlot key, MessagePackSlot value, Func<Dictionary<TKey, TValue>, object> build)
+    : MessagePackConverter
     where TKey : notnull
 {
     internal override Type Type => type;

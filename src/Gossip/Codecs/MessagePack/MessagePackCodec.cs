@@ -98,7 +98,8 @@ public sealed class MessagePackCodec : IMessageCodec
         }
         catch (Exception e) when (e is not PayloadException)
         {
-            throw e.GetBaseException() as PayloadException ?? new PayloadException($"{typeof(T)} could not be written as MessagePack: {e.GetBaseException().Message}", e);
+            throw e.GetBaseException() as PayloadException
+                ?? new PayloadException($"{typeof(T)} could not be written as MessagePack: {e.GetBaseException().Message}", e);
         }
     }
 
@@ -122,7 +123,9 @@ public sealed class MessagePackCodec : IMessageCodec
         catch (Exception e) when (e is not PayloadException)
         {
             // The exception can come from MessagePack-CSharp, or from the object's constructor or property setters.
-            throw e.GetBaseException() as PayloadException ?? new PayloadException($"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.GetBaseException().Message)}", UntrustedText.SafeOrNull(e));
+            throw e.GetBaseException() as PayloadException
+                ?? new PayloadException(
+                    $"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.GetBaseException().Message)}", UntrustedText.SafeOrNull(e));
         }
 
         return !reader.End ? throw new PayloadException($"The payload has more bytes after its value, which ends at byte {reader.Position}.")
@@ -186,7 +189,8 @@ public sealed class MessagePackCodec : IMessageCodec
         contract is not null && _roots.TryGetValue(contract, out var root) ? root : GetOrCreateRootSlot(contract);
 
     /// <summary>
-    /// Gets or creates the slot for a payload's top-level value. This is separate from <see cref="GetRootSlot"/> so that the closure is not allocated on every call.
+    /// Gets or creates the slot for a payload's top-level value. This is separate from <see cref="GetRootSlot"/> so that the closure is not allocated on every
+    /// call.
     /// </summary>
     private MessagePackSlot GetOrCreateRootSlot<T>(JsonTypeInfo<T>? contract) => contract is null
         ? _withoutContract.GetRootSlot(typeof(T))

@@ -32,7 +32,11 @@ internal sealed class MessagePackContracts : IFormatterResolver
     /// <param name="customConverters">The user's converters.</param>
     /// <param name="serializerOptions">The user's MessagePack-CSharp options, including their resolver, or null.</param>
     /// <param name="maxDepth">The largest depth of nested objects.</param>
-    public MessagePackContracts(JsonSerializerOptions? jsonOptions, IReadOnlyDictionary<Type, MessagePackConverter> customConverters, MessagePackSerializerOptions? serializerOptions, int maxDepth)
+    public MessagePackContracts(
+        JsonSerializerOptions? jsonOptions,
+        IReadOnlyDictionary<Type, MessagePackConverter> customConverters,
+        MessagePackSerializerOptions? serializerOptions,
+        int maxDepth)
     {
         _jsonOptions = jsonOptions is null ? null : PayloadContracts.Complete(jsonOptions);
         _customConverters = customConverters;
@@ -44,7 +48,8 @@ internal sealed class MessagePackContracts : IFormatterResolver
     /// <summary>
     /// The options for MessagePack-CSharp formatters. They are created on first use, because creating them is slow and most nodes never need them.
     /// </summary>
-    public MessagePackSerializerOptions SerializerOptions => field ??= (_userSerializerOptions ?? new MessagePackSerializerOptions(this)).WithResolver(this).WithSecurity(Security);
+    public MessagePackSerializerOptions SerializerOptions =>
+        field ??= (_userSerializerOptions ?? new MessagePackSerializerOptions(this)).WithResolver(this).WithSecurity(Security);
 
     private MessagePackSecurity Security => field ??= UntrustedPayloads.GetSecurity(_userSerializerOptions, _maxDepth);
 
@@ -53,29 +58,36 @@ internal sealed class MessagePackContracts : IFormatterResolver
     public IEqualityComparer<T> KeyComparer<T>() => RuntimeFeature.IsDynamicCodeSupported ? Security.GetEqualityComparer<T>() : CollisionGuard<T>.Create();
 
     /// <summary>Gets the JSON contract of a type.</summary>
-    public JsonTypeInfo ContractOf(Type type) => _jsonOptions?.GetTypeInfo(type) ?? throw new PayloadException($"{type} has no contract. Register it with a JsonTypeInfo<{type.Name}>.");
+    public JsonTypeInfo ContractOf(Type type) =>
+        _jsonOptions?.GetTypeInfo(type) ?? throw new PayloadException($"{type} has no contract. Register it with a JsonTypeInfo<{type.Name}>.");
 
-    public MessagePackSlot GetRootSlot(Type type) => _roots.TryGetValue(type, out var root) ? root : _roots.GetOrAdd(type, static (type, contracts) => new MessagePackSlot(contracts, type), this);
+    public MessagePackSlot GetRootSlot(Type type) =>
+        _roots.TryGetValue(type, out var root) ? root : _roots.GetOrAdd(type, static (type, contracts) => new MessagePackSlot(contracts, type), this);
 
     /// <summary>Gets the converter of a type, which must not be a nullable value type.</summary>
-    public MessagePackConverter GetConverter(Type type) => _converters.TryGetValue(type, out var converter) ? converter : _converters.GetOrAdd(type, static (type, contracts) => contracts.Build(type), this);
+    public MessagePackConverter GetConverter(Type type) =>
+        _converters.TryGetValue(type, out var converter) ? converter : _converters.GetOrAdd(type, static (type, contracts) => contracts.Build(type), this);
 
     /// <summary>Refuses a type whose objects can be written but not read back.</summary>
     public void Check(Type type) => new ContractCheck(ContractOf, candidate => !GetConverter(candidate).FollowsContract, ReadEmpty).Check(type);
 
     public IMessagePackFormatter<T> GetFormatter<T>() =>
-        (IMessagePackFormatter<T>)_formatters.GetOrAdd(typeof(T), static (type, contracts) => new ContractFormatter<T>(contracts.GetRootSlot(type), contracts._maxDepth), this);
+        (IMessagePackFormatter<T>)_formatters.GetOrAdd(
+            typeof(T), static (type, contracts) => new ContractFormatter<T>(contracts.GetRootSlot(type), contracts._maxDepth), this);
 
     public static PayloadException Unsupported(Type type, string reason, Exception? inner = null) => new(
-        $"{type} cannot be written as MessagePack: {reason}. Add a MessagePackConverter for it to the MessagePackCodec, or register the message with JsonCodec.Default.", inner);
+        $"{type} cannot be written as MessagePack: {reason}. "
+        + "Add a MessagePackConverter for it to the MessagePackCodec, or register the message with JsonCodec.Default.", inner);
 
     /// <summary>Whether the type has MessagePack-CSharp attributes.</summary>
     private static bool IsAnnotated(Type type) =>
-        type.IsDefined(typeof(MessagePackObjectAttribute), inherit: true) || type.IsDefined(typeof(UnionAttribute), inherit: false) || type.IsDefined(typeof(MessagePackFormatterAttribute), inherit: true);
+        type.IsDefined(typeof(MessagePackObjectAttribute), inherit: true) || type.IsDefined(typeof(UnionAttribute), inherit: false)
+            || type.IsDefined(typeof(MessagePackFormatterAttribute), inherit: true);
 
     private MessagePackConverter Build(Type type)
     {
-        if (_customConverters.TryGetValue(type, out var converter) || (converter = FindFormatterConverter(type)) is not null || (converter = Scalars.Find(type)) is not null)
+        if (_customConverters.TryGetValue(type, out var converter) || (converter = FindFormatterConverter(type)) is not null
+            || (converter = Scalars.Find(type)) is not null)
         {
             return converter;
         }
@@ -117,7 +129,9 @@ internal sealed class MessagePackContracts : IFormatterResolver
         JsonTypeInfoKind.Object when info.PolymorphismOptions is not null => new PolymorphicConverter(info, this),
         JsonTypeInfoKind.Object => new ObjectConverter(info, this),
         JsonTypeInfoKind.Enumerable => SequenceConverterFactory.For(info.ElementType!).CreateConverter(info, new MessagePackSlot(this, info.ElementType!)),
-        JsonTypeInfoKind.Dictionary => MapConverterFactory.For(info.KeyType!, info.ElementType!).CreateConverter(info, new MessagePackSlot(this, info.KeyType!), new MessagePackSlot(this, info.ElementType!)),
+        JsonTypeInfoKind.Dictionary =>
+            MapConverterFactory.For(info.KeyType!, info.ElementType!)
+                .CreateConverter(info, new MessagePackSlot(this, info.KeyType!), new MessagePackSlot(this, info.ElementType!)),
         _ => new JsonValueConverter(info),
     };
 
@@ -155,15 +169,19 @@ internal sealed class MessagePackContracts : IFormatterResolver
         Type[]? losslessTypes = null;
         if (AnnotatedType.IsGenerated(formatter))
         {
-            formatter = IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type) ? StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)! : formatter;
+            formatter = IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type)
+                ? StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!
+                : formatter;
             losslessTypes = AnnotatedType.GetLosslessTypes(type);
         }
 
         var mapFallback = HasIntegerKeys(type) ? new Lazy<MessagePackConverter>(() => new ObjectConverter(ContractOf(type), this)) : null;
-        return (MessagePackConverter)Activator.CreateInstance(typeof(FormatterConverter<>).MakeGenericType(type), formatter, SerializerOptions, mapFallback, losslessTypes)!;
+        return (MessagePackConverter)Activator.CreateInstance(
+            typeof(FormatterConverter<>).MakeGenericType(type), formatter, SerializerOptions, mapFallback, losslessTypes)!;
     }
 
     /// <summary>Whether the type's members have integer keys, in which case MessagePack-CSharp writes it as an array.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only called where code can be generated at run time, which is not possible in trimmed programs.")]
+    [UnconditionalSuppressMessage(
+        "Trimming", "IL2070", Justification = "Only called where code can be generated at run time, which is not possible in trimmed programs.")]
     private static bool HasIntegerKeys(Type type) => type.GetMembers().Any(static member => member.GetCustomAttribute<KeyAttribute>()?.IntKey is not null);
 }

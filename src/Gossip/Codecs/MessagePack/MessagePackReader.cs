@@ -172,7 +172,8 @@ public ref struct MessagePackReader
     {
         var start = Position;
         var bytes = ReadExtension(out var type);
-        return type == ReservedMessagePackExtensionTypeCode.DateTime && TryParseTimestamp(bytes, out var timestamp) && timestamp.Nanoseconds < NanosecondsPerSecond
+        return type == ReservedMessagePackExtensionTypeCode.DateTime && TryParseTimestamp(bytes, out var timestamp)
+            && timestamp.Nanoseconds < NanosecondsPerSecond
             ? timestamp
             : throw Error(start, "the extension is not a timestamp");
     }
@@ -230,7 +231,8 @@ public ref struct MessagePackReader
     /// <summary>Creates the exception for an error at the current position.</summary>
     internal PayloadException Error(string reason, Exception? inner = null) => Error(Position, reason, inner);
 
-    private static PayloadException Error(int position, string reason, Exception? inner = null) => new($"The MessagePack data cannot be read at byte {position}: {reason}.", inner);
+    private static PayloadException Error(int position, string reason, Exception? inner = null) =>
+        new($"The MessagePack data cannot be read at byte {position}: {reason}.", inner);
 
     private static ReadOnlySpan<byte> Contiguous(scoped in ReadOnlySequence<byte> bytes) => bytes.IsSingleSegment ? bytes.FirstSpan : bytes.ToArray();
 

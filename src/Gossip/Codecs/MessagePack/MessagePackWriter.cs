@@ -182,7 +182,9 @@ public ref struct MessagePackWriter
     {
         if (++_depth > _maxDepth)
         {
-            throw new PayloadException($"The objects are nested more than {_maxDepth} levels deep. Check for a circular reference. If there is none, send a flatter object, or create the MessagePackCodec with a larger maxDepth.");
+            throw new PayloadException(
+                $"The objects are nested more than {_maxDepth} levels deep. Check for a circular reference. "
+                + "If there is none, send a flatter object, or create the MessagePackCodec with a larger maxDepth.");
         }
     }
 

@@ -49,7 +49,9 @@ internal static class PlainValue
                 writer.Leave();
                 break;
             default:
-                throw new PayloadException($"{value.GetType()} is not a plain value. Use numbers, text, bytes, times, and lists and dictionaries of them, or register the type with MessageTypes.Register.");
+                throw new PayloadException(
+                    $"{value.GetType()} is not a plain value. "
+                    + "Use numbers, text, bytes, times, and lists and dictionaries of them, or register the type with MessageTypes.Register.");
         }
     }
 
@@ -76,7 +78,9 @@ internal static class PlainValue
                 Dictionary<string, object?> map = new(StringComparer.Ordinal);
                 for (var left = reader.ReadMapHeader(); left > 0; left--)
                 {
-                    var key = reader.NextType == MessagePackType.Integer ? reader.ReadInteger<Int128>().ToString(CultureInfo.InvariantCulture) : reader.ReadString();
+                    var key = reader.NextType == MessagePackType.Integer
+                        ? reader.ReadInteger<Int128>().ToString(CultureInfo.InvariantCulture)
+                        : reader.ReadString();
                     map[key] = Read(ref reader);
                 }
 
@@ -90,7 +94,10 @@ internal static class PlainValue
     /// <summary>Converts JSON to the values that <see cref="Read"/> returns.</summary>
     public static object? From(in JsonElement json) => json.ValueKind switch
     {
-        JsonValueKind.Object => json.EnumerateObject().GroupBy(static property => property.Name, StringComparer.Ordinal).ToDictionary(static properties => properties.Key, static properties => From(properties.Last().Value), StringComparer.Ordinal),
+        JsonValueKind.Object =>
+            json.EnumerateObject()
+                .GroupBy(static property => property.Name, StringComparer.Ordinal)
+                .ToDictionary(static properties => properties.Key, static properties => From(properties.Last().Value), StringComparer.Ordinal),
         JsonValueKind.Array => json.EnumerateArray().Select(static item => From(item)).ToList(),
         JsonValueKind.String => json.GetString(),
         JsonValueKind.Number => json.TryGetInt64(out var number) ? number : json.TryGetUInt64(out var large) ? large : (object)json.GetDouble(),

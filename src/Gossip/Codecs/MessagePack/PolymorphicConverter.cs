@@ -21,7 +21,8 @@ internal sealed class PolymorphicConverter : MessagePackConverter
         _base = new ObjectConverter(info, contracts);
         foreach (var derived in info.PolymorphismOptions.DerivedTypes)
         {
-            var discriminator = derived.TypeDiscriminator ?? throw MessagePackContracts.Unsupported(Type, $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator");
+            var discriminator = derived.TypeDiscriminator
+                ?? throw MessagePackContracts.Unsupported(Type, $"[JsonDerivedType(typeof({derived.DerivedType.Name}))] has no type discriminator");
             var converter = new ObjectConverter(contracts.ContractOf(derived.DerivedType), contracts, (_discriminatorKey, discriminator));
             _byType.Add(derived.DerivedType, converter);
             _byDiscriminator.Add(discriminator, converter);
@@ -32,7 +33,8 @@ internal sealed class PolymorphicConverter : MessagePackConverter
 
     internal override bool FollowsContract => true;
 
-    internal override void WriteObject(ref MessagePackWriter writer, object value) => _byType.GetValueOrDefault(value.GetType(), _base).WriteObject(ref writer, value);
+    internal override void WriteObject(ref MessagePackWriter writer, object value) =>
+        _byType.GetValueOrDefault(value.GetType(), _base).WriteObject(ref writer, value);
 
     internal override object ReadObject(ref MessagePackReader reader)
     {
@@ -46,7 +48,9 @@ internal sealed class PolymorphicConverter : MessagePackConverter
             else if (peekReader.ReadString() == _discriminatorKey)
             {
                 object discriminator = peekReader.NextType == MessagePackType.Integer ? peekReader.ReadInteger<int>() : peekReader.ReadString();
-                return (_byDiscriminator.GetValueOrDefault(discriminator) ?? throw peekReader.Error($"'{UntrustedText.Clean($"{discriminator}")}' is not a derived type that {Type} declares")).ReadObject(ref reader);
+                return (_byDiscriminator.GetValueOrDefault(discriminator)
+                    ?? throw peekReader.Error(
+                        $"'{UntrustedText.Clean($"{discriminator}")}' is not a derived type that {Type} declares")).ReadObject(ref reader);
             }
 
             peekReader.Skip();

@@ -27,24 +27,37 @@ internal static class Scalars
     private static IEnumerable<MessagePackConverter> CreateConverters() =>
     [
         Of(static (ref MessagePackWriter writer, bool value) => writer.WriteBoolean(value), static (ref MessagePackReader reader) => reader.ReadBoolean()),
-        Of(static (ref MessagePackWriter writer, byte value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) => reader.ReadInteger<byte>()),
-        Of(static (ref MessagePackWriter writer, sbyte value) => writer.WriteInteger(value), static (ref MessagePackReader reader) => reader.ReadInteger<sbyte>()),
-        Of(static (ref MessagePackWriter writer, short value) => writer.WriteInteger(value), static (ref MessagePackReader reader) => reader.ReadInteger<short>()),
-        Of(static (ref MessagePackWriter writer, ushort value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) => reader.ReadInteger<ushort>()),
+        Of(static (ref MessagePackWriter writer, byte value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
+            reader.ReadInteger<byte>()),
+        Of(static (ref MessagePackWriter writer, sbyte value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
+            reader.ReadInteger<sbyte>()),
+        Of(static (ref MessagePackWriter writer, short value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
+            reader.ReadInteger<short>()),
+        Of(static (ref MessagePackWriter writer, ushort value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
+            reader.ReadInteger<ushort>()),
         Of(static (ref MessagePackWriter writer, int value) => writer.WriteInteger(value), static (ref MessagePackReader reader) => reader.ReadInteger<int>()),
-        Of(static (ref MessagePackWriter writer, uint value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) => reader.ReadInteger<uint>()),
-        Of(static (ref MessagePackWriter writer, long value) => writer.WriteInteger(value), static (ref MessagePackReader reader) => reader.ReadInteger<long>()),
-        Of(static (ref MessagePackWriter writer, ulong value) => writer.WriteInteger(value), static (ref MessagePackReader reader) => reader.ReadInteger<ulong>()),
-        Of(static (ref MessagePackWriter writer, char value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) => (char)reader.ReadInteger<ushort>()),
+        Of(static (ref MessagePackWriter writer, uint value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
+            reader.ReadInteger<uint>()),
+        Of(static (ref MessagePackWriter writer, long value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
+            reader.ReadInteger<long>()),
+        Of(static (ref MessagePackWriter writer, ulong value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
+            reader.ReadInteger<ulong>()),
+        Of(static (ref MessagePackWriter writer, char value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
+            (char)reader.ReadInteger<ushort>()),
         Of(static (ref MessagePackWriter writer, float value) => writer.WriteSingle(value), static (ref MessagePackReader reader) => reader.ReadSingle()),
         Of(static (ref MessagePackWriter writer, double value) => writer.WriteDouble(value), static (ref MessagePackReader reader) => reader.ReadDouble()),
         Of(static (ref MessagePackWriter writer, string value) => writer.WriteString(value), static (ref MessagePackReader reader) => reader.ReadString()),
-        Of(static (ref MessagePackWriter writer, byte[] value) => writer.WriteBinary(value), static (ref MessagePackReader reader) => reader.ReadBinary().ToArray()),
-        Of(static (ref MessagePackWriter writer, ReadOnlyMemory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) => (ReadOnlyMemory<byte>)reader.ReadBinary().ToArray()),
-        Of(static (ref MessagePackWriter writer, Memory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) => reader.ReadBinary().ToArray().AsMemory()),
-        Of(static (ref MessagePackWriter writer, DateTime value) => writer.WriteTimestamp(value), static (ref MessagePackReader reader) => reader.ReadDateTime()),
+        Of(static (ref MessagePackWriter writer, byte[] value) => writer.WriteBinary(value), static (ref MessagePackReader reader) =>
+            reader.ReadBinary().ToArray()),
+        Of(static (ref MessagePackWriter writer, ReadOnlyMemory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) =>
+            (ReadOnlyMemory<byte>)reader.ReadBinary().ToArray()),
+        Of(static (ref MessagePackWriter writer, Memory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) =>
+            reader.ReadBinary().ToArray().AsMemory()),
+        Of(static (ref MessagePackWriter writer, DateTime value) => writer.WriteTimestamp(value), static (ref MessagePackReader reader) =>
+            reader.ReadDateTime()),
         Of<DateTimeOffset>(WriteDateTimeOffset, ReadDateTimeOffset),
-        Of(static (ref MessagePackWriter writer, TimeSpan value) => writer.WriteInteger(value.Ticks), static (ref MessagePackReader reader) => new TimeSpan(reader.ReadInteger<long>())),
+        Of(static (ref MessagePackWriter writer, TimeSpan value) => writer.WriteInteger(value.Ticks), static (ref MessagePackReader reader) =>
+            new TimeSpan(reader.ReadInteger<long>())),
         Of(static (ref MessagePackWriter writer, DateOnly value) => writer.WriteInteger(value.DayNumber), ReadDate),
         Of(static (ref MessagePackWriter writer, TimeOnly value) => writer.WriteInteger(value.Ticks), ReadTime),
         Of<Guid>(WriteGuid, ReadGuid),
@@ -137,7 +150,9 @@ internal static class Scalars
     private static Guid ReadGuid(ref MessagePackReader reader)
     {
         var text = reader.ReadUtf8();
-        return text.Length == GuidLength && Utf8Parser.TryParse(text, out Guid value, out var length) && length == GuidLength ? value : throw reader.Error("the text is not a UUID with hyphens");
+        return text.Length == GuidLength && Utf8Parser.TryParse(text, out Guid value, out var length) && length == GuidLength
+            ? value
+            : throw reader.Error("the text is not a UUID with hyphens");
     }
 
     private static decimal ReadDecimal(ref MessagePackReader reader)
@@ -147,7 +162,8 @@ internal static class Scalars
             return (decimal)reader.ReadInteger<Int128>();
         }
 
-        return reader.ReadString() is { Length: <= MaxTextLength } text && decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
+        return reader.ReadString() is { Length: <= MaxTextLength } text
+            && decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
             ? value
             : throw reader.Error("the text is not a decimal number");
     }

@@ -15,12 +15,16 @@ internal abstract class SequenceConverterFactory
     /// </summary>
     private static readonly FrozenSet<Type> PrecompiledTypes =
     [
-        Precompile<string>(), Precompile<bool>(), Precompile<byte>(), Precompile<short>(), Precompile<ushort>(), Precompile<int>(), Precompile<uint>(), Precompile<long>(), Precompile<ulong>(), Precompile<float>(), Precompile<double>(), Precompile<decimal>(),
-        Precompile<Guid>(), Precompile<DateTime>(), Precompile<DateTimeOffset>(), Precompile<TimeSpan>(), Precompile<int?>(), Precompile<long?>(), Precompile<double?>(),
+        Precompile<string>(), Precompile<bool>(), Precompile<byte>(), Precompile<short>(), Precompile<ushort>(), Precompile<int>(), Precompile<uint>(),
+        Precompile<long>(), Precompile<ulong>(), Precompile<float>(), Precompile<double>(), Precompile<decimal>(),
+        Precompile<Guid>(), Precompile<DateTime>(), Precompile<DateTimeOffset>(), Precompile<TimeSpan>(), Precompile<int?>(), Precompile<long?>(),
+        Precompile<double?>(),
     ];
 
     public static SequenceConverterFactory For(Type element) =>
-        RuntimeFeature.IsDynamicCodeSupported || PrecompiledTypes.Contains(GetCanonicalType(element)) ? CreateGenericFactory(element) : new BoxedSequenceConverterFactory();
+        RuntimeFeature.IsDynamicCodeSupported || PrecompiledTypes.Contains(GetCanonicalType(element))
+            ? CreateGenericFactory(element)
+            : new BoxedSequenceConverterFactory();
 
     public abstract MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element);
 
@@ -28,7 +32,8 @@ internal abstract class SequenceConverterFactory
     public static Type GetCanonicalType(Type type) => type.IsValueType ? type : typeof(string);
 
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Only called where code can be generated at run time, or is precompiled.")]
-    private static SequenceConverterFactory CreateGenericFactory(Type element) => (SequenceConverterFactory)Activator.CreateInstance(typeof(SequenceConverterFactory<>).MakeGenericType(element))!;
+    private static SequenceConverterFactory CreateGenericFactory(Type element) =>
+        (SequenceConverterFactory)Activator.CreateInstance(typeof(SequenceConverterFactory<>).MakeGenericType(element))!;
 
     private static Type Precompile<T>()
     {
@@ -40,13 +45,15 @@ internal abstract class SequenceConverterFactory
 /// <summary>Creates converters that box their elements.</summary>
 internal sealed class BoxedSequenceConverterFactory : SequenceConverterFactory
 {
-    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) => new BoxedSequenceConverter(info.Type, element, info.CreateObject);
+    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) =>
+        new BoxedSequenceConverter(info.Type, element, info.CreateObject);
 }
 
 /// <summary>Creates generic converters for all collections that can be built from a <see cref="List{T}"/>.</summary>
 internal sealed class SequenceConverterFactory<T> : SequenceConverterFactory
 {
-    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) => new SequenceConverter<T>(info.Type, element, Builder(info, element));
+    public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) =>
+        new SequenceConverter<T>(info.Type, element, Builder(info, element));
 
     private static Func<List<T>, object> Builder(JsonTypeInfo info, MessagePackSlot element)
     {

@@ -27,7 +27,9 @@ internal static class UntrustedPayloads
     public static MessagePackSecurity GetSecurity(MessagePackSerializerOptions? serializerOptions, int maxDepth)
     {
         var configured = serializerOptions?.Security ?? MessagePackSecurity.TrustedData;
-        var depth = configured.MaximumObjectGraphDepth == MessagePackSecurity.TrustedData.MaximumObjectGraphDepth ? maxDepth : configured.MaximumObjectGraphDepth;
+        var depth = configured.MaximumObjectGraphDepth == MessagePackSecurity.TrustedData.MaximumObjectGraphDepth
+            ? maxDepth
+            : configured.MaximumObjectGraphDepth;
         return (configured.HashCollisionResistant ? configured : PayloadSecurity.Default).WithMaximumObjectGraphDepth(depth);
     }
 
@@ -67,7 +69,9 @@ internal static class UntrustedPayloads
 
         if (remainingBudget < 0)
         {
-            throw new PayloadException($"The payload has {size} bytes, but its many small objects would take more than {(BaseMemoryBudget + (size * MemoryPerByte)) >> 20} MiB. Send fewer or larger objects, or send the data as bytes.");
+            throw new PayloadException(
+                $"The payload has {size} bytes, but its many small objects would take more than {(BaseMemoryBudget + (size * MemoryPerByte)) >> 20} MiB. "
+                + "Send fewer or larger objects, or send the data as bytes.");
         }
     }
 }

@@ -21,7 +21,9 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
             await node.WaitForViewAsync(MayLead, cancellationToken).ConfigureAwait(false);
             var term = new Term();
             using var termCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Ended);
-            var eligibilityWatch = candidates is null ? Task.CompletedTask : EndTermWhenIneligibleAsync(term, node.WaitForViewAsync(view => !MayLead(view), termCancellation.Token));
+            var eligibilityWatch = candidates is null
+                ? Task.CompletedTask
+                : EndTermWhenIneligibleAsync(term, node.WaitForViewAsync(view => !MayLead(view), termCancellation.Token));
             try
             {
                 isDone = await LeadOnceAsync(name, work, term, termCancellation.Token).ConfigureAwait(false) && !cancellationToken.IsCancellationRequested;

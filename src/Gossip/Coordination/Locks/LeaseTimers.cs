@@ -69,7 +69,10 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     /// </summary>
     public List<(NodeInstance To, CoordinationEvent Event)> Events => _events;
 
-    public long NextDeadline => Math.Min(_isIdle ? long.MaxValue : _checkedAt + Period.Ticks, _pendingNotifications is null ? long.MaxValue : _watchersNotifiedAt + MinNotificationInterval.Ticks);
+    public long NextDeadline =>
+        Math.Min(
+            _isIdle ? long.MaxValue : _checkedAt + Period.Ticks,
+            _pendingNotifications is null ? long.MaxValue : _watchersNotifiedAt + MinNotificationInterval.Ticks);
 
     public void OnBecameCoordinator(long now)
     {
@@ -113,7 +116,9 @@ internal sealed class LeaseTimers : IRegisterMaintenance
         var clock = _clock.Value + TimeSpan.FromTicks(now - _clockAt);
         var expired = now - _scannedAt >= Period.Ticks ? FindExpiredLeases(now, coordinationState) : [];
         var endsPause = coordinationState.Pause > TimeSpan.Zero && now - _pausedSince >= coordinationState.Pause.Ticks;
-        var isClockDue = _isClockUpdateRequested || (!coordinationState.Store.Expiring.IsEmpty && (coordinationState.Store.Expiring[0].Number <= clock.Ticks || clock - coordinationState.Clock >= ClockPeriod));
+        var isClockDue = _isClockUpdateRequested
+            || (!coordinationState.Store.Expiring.IsEmpty
+                && (coordinationState.Store.Expiring[0].Number <= clock.Ticks || clock - coordinationState.Clock >= ClockPeriod));
         if (expired.IsEmpty && !endsPause && !isClockDue)
         {
             return default;

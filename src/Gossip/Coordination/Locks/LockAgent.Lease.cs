@@ -35,7 +35,8 @@ internal sealed partial class LockAgent
     /// </summary>
     public LeaseValidity? Validity => _validity;
 
-    private long LeaseDeadline => Math.Min(_nextCheck, _lease == 0 ? _retryOpenAt : Math.Min(_isRenewing ? long.MaxValue : _renewAt, _validity?.ExpiresAt ?? long.MaxValue));
+    private long LeaseDeadline =>
+        Math.Min(_nextCheck, _lease == 0 ? _retryOpenAt : Math.Min(_isRenewing ? long.MaxValue : _renewAt, _validity?.ExpiresAt ?? long.MaxValue));
 
     /// <summary>Whether the node needs its lease.</summary>
     private bool NeedsLease => _watches || _claims.Values.Any(static claim => claim.Stage != ClaimStage.Releasing);

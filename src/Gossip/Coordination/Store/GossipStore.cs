@@ -173,7 +173,8 @@ public sealed class GossipStore
     /// <exception cref="GossipStateException">The node stopped before the enumeration began.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="after"/> is negative.</exception>
-    public async IAsyncEnumerable<StoreChange> WatchAsync(string prefix = "", long after = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<StoreChange> WatchAsync(
+        string prefix = "", long after = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfNegative(after);
@@ -209,9 +210,12 @@ public sealed class GossipStore
                 throw new StoreNumberException([.. write.Edits.OfType<AddToEntry>().Select(static edit => edit.Key)]);
             case CoordinationOutcome.Full:
                 var size = (await coordination.ReadAsync(cancellationToken).ConfigureAwait(false)).Store.Bytes;
-                throw new CoordinationLimitException("The size of the store in bytes", size + transaction.Size, MaxSize, "Delete entries, or let them expire with SetOptions.TimeToLive.");
+                throw new CoordinationLimitException(
+                    "The size of the store in bytes", size + transaction.Size, MaxSize, "Delete entries, or let them expire with SetOptions.TimeToLive.");
             default:
-                throw new CoordinationUnavailableException("The nodes that keep the store (the voters) do not support this kind of write. Update all nodes to the library version that this node runs.", mayHaveHappened: false);
+                throw new CoordinationUnavailableException(
+                    "The nodes that keep the store (the voters) do not support this kind of write. "
+                    + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
         }
     }
 }

@@ -12,7 +12,8 @@ internal sealed class StoreReader(string prefix, long position)
     /// <summary>Returns the unseen changes up to the given state, each with the position from which a watch can resume after it.</summary>
     public IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(CoordinationState state)
     {
-        var changes = (_position == 0 || _position > state.Version ? null : state.ChangesSince(_position))?.Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal));
+        var changes = (_position == 0 || _position > state.Version ? null : state.ChangesSince(_position))?.Where(change =>
+            change.Key.StartsWith(prefix, StringComparison.Ordinal));
         _hasGap |= changes is null && _position > 0;
         StoredChange? previous = null;
         foreach (var change in changes ?? Compare(state))
@@ -45,5 +46,8 @@ internal sealed class StoreReader(string prefix, long position)
     /// <summary>Compares a state with the one that was read last, and returns the differences as changes of a single version.</summary>
     private IEnumerable<StoredChange> Compare(CoordinationState state) =>
         (_last?.List(prefix) ?? []).Where(entry => state.Find(entry.Key) is null).Select(entry => new StoredChange(state.Version, entry.Key, Entry: null))
-            .Concat(state.List(prefix).Where(entry => _last?.Find(entry.Key)?.Version != entry.Version).Select(entry => new StoredChange(state.Version, entry.Key, entry)));
+            .Concat(
+                state.List(prefix)
+                    .Where(entry => _last?.Find(entry.Key)?.Version != entry.Version)
+                    .Select(entry => new StoredChange(state.Version, entry.Key, entry)));
 }

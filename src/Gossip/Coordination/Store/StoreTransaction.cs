@@ -75,12 +75,14 @@ public sealed class StoreTransaction
         CoordinationLimitException.ValidateName(key, "the key");
         if (value.Size > GossipStore.MaxValueSize)
         {
-            throw new CoordinationLimitException($"The size in bytes of the value of '{key}'", value.Size, GossipStore.MaxValueSize, "Keep large data elsewhere, and store only its location.");
+            throw new CoordinationLimitException(
+                $"The size in bytes of the value of '{key}'", value.Size, GossipStore.MaxValueSize, "Keep large data elsewhere, and store only its location.");
         }
 
         if (options.TimeToLive is { } time && (time <= TimeSpan.Zero || time > GossipStore.MaxTimeToLive))
         {
-            throw new ArgumentOutOfRangeException(nameof(options), time, "SetOptions.TimeToLive must be more than zero and at most 100 years. Leave it null for entries that never expire.");
+            throw new ArgumentOutOfRangeException(
+                nameof(options), time, "SetOptions.TimeToLive must be more than zero and at most 100 years. Leave it null for entries that never expire.");
         }
 
         _ = options.IfAbsent ? IfAbsent(key) : this;
@@ -118,8 +120,10 @@ public sealed class StoreTransaction
     internal WriteStore Build()
     {
         var count = Math.Max(_conditions.Count, _edits.Count);
-        return count > MaxCount ? throw new CoordinationLimitException("The number of changes or conditions in the transaction", count, MaxCount, "Split the transaction.")
-            : Size > GossipStore.MaxSize ? throw new CoordinationLimitException("The size of the transaction in bytes", Size, GossipStore.MaxSize, "Write less data in one transaction.")
+        return count > MaxCount
+            ? throw new CoordinationLimitException("The number of changes or conditions in the transaction", count, MaxCount, "Split the transaction.")
+            : Size > GossipStore.MaxSize
+                ? throw new CoordinationLimitException("The size of the transaction in bytes", Size, GossipStore.MaxSize, "Write less data in one transaction.")
             : new WriteStore([.. _conditions], [.. _edits.Values]);
     }
 
@@ -132,6 +136,8 @@ public sealed class StoreTransaction
     private StoreTransaction AddEdit(StoreEdit edit, int size = 0)
     {
         Size += System.Text.Encoding.UTF8.GetByteCount(edit.Key) + size + CoordinationLimits.Overhead;
-        return _edits.TryAdd(edit.Key, edit) ? this : throw new ArgumentException($"The transaction changes '{edit.Key}' twice. Change each key once.", nameof(edit));
+        return _edits.TryAdd(edit.Key, edit)
+            ? this
+            : throw new ArgumentException($"The transaction changes '{edit.Key}' twice. Change each key once.", nameof(edit));
     }
 }

@@ -17,7 +17,8 @@ internal sealed record DnsAnswer(string Owner, IReadOnlyList<DnsRecord> Records)
         for (var aliases = 0; ; aliases++)
         {
             DnsRecord[] records = [.. response.Answers.Where(record => record.Type == response.Question.Type && record.Name == owner)];
-            if (records.Length > 0 || aliases == MaxAliases || response.Answers.FirstOrDefault(record => record.Type == DnsType.Cname && record.Name == owner) is not { Target: { } target })
+            if (records.Length > 0 || aliases == MaxAliases
+                || response.Answers.FirstOrDefault(record => record.Type == DnsType.Cname && record.Name == owner) is not { Target: { } target })
             {
                 return new DnsAnswer(owner, records);
             }
@@ -40,7 +41,10 @@ internal sealed record DnsAnswer(string Owner, IReadOnlyList<DnsRecord> Records)
     /// <param name="nextRandom">Returns a random number that is at least 0 and less than its argument.</param>
     public static IEnumerable<DnsRecord> OrderByPriorityAndWeight(IEnumerable<DnsRecord> services, Func<int, int> nextRandom)
     {
-        foreach (var group in services.Where(static record => record.Target is { Length: > 0 }).GroupBy(static record => record.Service.Priority).OrderBy(static group => group.Key))
+        foreach (var group in services
+            .Where(static record => record.Target is { Length: > 0 })
+            .GroupBy(static record => record.Service.Priority)
+            .OrderBy(static group => group.Key))
         {
             List<DnsRecord> rest = [.. group.OrderBy(static record => record.Service.Weight)];
             while (rest.Count > 0)

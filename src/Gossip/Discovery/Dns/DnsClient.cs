@@ -66,7 +66,8 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
         var problem = "";
         foreach (var candidate in currentSettings.Candidates(name))
         {
-            var (answer, response) = await QueryFollowingAliasesAsync(new DnsQuestion(candidate, type), currentSettings, cancellationToken).ConfigureAwait(false);
+            var (answer, response) = await QueryFollowingAliasesAsync(new DnsQuestion(candidate, type), currentSettings, cancellationToken)
+                .ConfigureAwait(false);
             if (answer.Records.Count > 0)
             {
                 return (answer, response);
@@ -84,7 +85,8 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     }
 
     /// <summary>Asks a question. If the answer is an alias without the records of its target, asks again for that target.</summary>
-    private async Task<(DnsAnswer Answer, DnsResponse Response)> QueryFollowingAliasesAsync(DnsQuestion question, DnsSettings currentSettings, CancellationToken cancellationToken)
+    private async Task<(DnsAnswer Answer, DnsResponse Response)> QueryFollowingAliasesAsync(
+        DnsQuestion question, DnsSettings currentSettings, CancellationToken cancellationToken)
     {
         for (var hops = 0; ; hops++)
         {

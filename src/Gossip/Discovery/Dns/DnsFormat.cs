@@ -75,7 +75,9 @@ internal static class DnsFormat
             return true;
         }
 
-        var (answers, authorities, additional) = (BinaryPrimitives.ReadUInt16BigEndian(message[6..]), BinaryPrimitives.ReadUInt16BigEndian(message[8..]), BinaryPrimitives.ReadUInt16BigEndian(message[10..]));
+        var answers = BinaryPrimitives.ReadUInt16BigEndian(message[6..]);
+        var authorities = BinaryPrimitives.ReadUInt16BigEndian(message[8..]);
+        var additional = BinaryPrimitives.ReadUInt16BigEndian(message[10..]);
         if (answers + authorities + additional > MaxRecords
             || !TryReadRecords(message, ref position, answers, out var answerRecords, out _)
             || !TryReadRecords(message, ref position, authorities, out _, out var negativeTtl)
@@ -175,7 +177,10 @@ internal static class DnsFormat
                     : head with
                     {
                         Target = target,
-                        Service = new DnsService(BinaryPrimitives.ReadUInt16BigEndian(data), BinaryPrimitives.ReadUInt16BigEndian(data[2..]), BinaryPrimitives.ReadUInt16BigEndian(data[4..])),
+                        Service = new DnsService(
+                            BinaryPrimitives.ReadUInt16BigEndian(data),
+                            BinaryPrimitives.ReadUInt16BigEndian(data[2..]),
+                            BinaryPrimitives.ReadUInt16BigEndian(data[4..])),
                     };
                 return true;
             default:

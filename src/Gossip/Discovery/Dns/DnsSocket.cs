@@ -16,7 +16,8 @@ internal static class DnsSocket
     /// <summary>The number of non-matching replies after which an attempt fails, so that a flood of forged answers does not keep the node busy.</summary>
     private const int MaxUnmatchedReplies = 1024;
 
-    public static async Task RunAsync(DnsExchange exchange, DnsQuestion question, TimeSpan attemptTimeout, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task RunAsync(
+        DnsExchange exchange, DnsQuestion question, TimeSpan attemptTimeout, TimeProvider time, CancellationToken cancellationToken)
     {
         while (exchange.Next is { } attempt)
         {
@@ -25,7 +26,8 @@ internal static class DnsSocket
             try
             {
                 var query = Write(attempt, question);
-                await (attempt.OverTcp ? QueryOverTcpAsync(exchange, attempt, query, linked.Token) : QueryOverUdpAsync(exchange, attempt, query, linked.Token)).ConfigureAwait(false);
+                await (attempt.OverTcp ? QueryOverTcpAsync(exchange, attempt, query, linked.Token) : QueryOverUdpAsync(exchange, attempt, query, linked.Token))
+                    .ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -41,7 +43,9 @@ internal static class DnsSocket
     private static byte[] Write(DnsAttempt attempt, in DnsQuestion question)
     {
         var query = new byte[DnsFormat.MaxQuerySize];
-        return DnsFormat.TryWriteQuery(attempt.Id, question, query, out var size) ? query[..size] : throw new IOException($"'{question.Name}' is not a valid DNS name");
+        return DnsFormat.TryWriteQuery(attempt.Id, question, query, out var size)
+            ? query[..size]
+            : throw new IOException($"'{question.Name}' is not a valid DNS name");
     }
 
     private static async Task QueryOverUdpAsync(DnsExchange exchange, DnsAttempt attempt, byte[] query, CancellationToken cancellationToken)

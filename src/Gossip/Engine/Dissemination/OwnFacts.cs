@@ -15,7 +15,9 @@ internal sealed class OwnFacts(EngineContext context)
             {
                 if (!context.Options.Clock.TryNext(context.Now.WallMicros, out var stamp))
                 {
-                    throw new GossipException("The clock of this machine is far behind the clocks of other nodes, so this node cannot change its tags and metadata. Synchronize the clock, for example with NTP, and try again.");
+                    throw new GossipException(
+                        "The clock of this machine is far behind the clocks of other nodes, so this node cannot change its tags and metadata. "
+                        + "Synchronize the clock, for example with NTP, and try again.");
                 }
 
                 _ = change.Value is { } value

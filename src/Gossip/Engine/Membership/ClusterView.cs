@@ -19,7 +19,9 @@ public sealed class ClusterView
 
     /// <summary>The view before the node starts. It has no members, not even the node itself.</summary>
     internal static ClusterView Empty { get; } = new(
-        0, new ClusterMember { Instance = default, Address = new IPEndPoint(IPAddress.Any, 0), State = MemberState.Joining, Incarnation = 0, IsLocal = true }, []);
+        0,
+        new ClusterMember { Instance = default, Address = new IPEndPoint(IPAddress.Any, 0), State = MemberState.Joining, Incarnation = 0, IsLocal = true },
+        []);
 
     /// <summary>A counter that increases by one with each new view on this node. Versions from different nodes cannot be compared.</summary>
     public long Version { get; }

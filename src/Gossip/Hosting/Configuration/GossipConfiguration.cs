@@ -16,7 +16,11 @@ internal static partial class GossipConfiguration
     /// <param name="getLoggerFactory">Gets the logger factory. Called only if there is a warning to log.</param>
     /// <param name="readAdditional">Reads additional options from the same section, or null.</param>
     /// <exception cref="OptionsValidationException">A value cannot be parsed. The message names each invalid key and says how to correct it.</exception>
-    public static void Bind(GossipOptions options, IConfigurationSection section, Func<ILoggerFactory?> getLoggerFactory, Action<OptionSection>? readAdditional = null) => Bind(options.GetType(), section, getLoggerFactory, root =>
+    public static void Bind(
+        GossipOptions options,
+        IConfigurationSection section,
+        Func<ILoggerFactory?> getLoggerFactory,
+        Action<OptionSection>? readAdditional = null) => Bind(options.GetType(), section, getLoggerFactory, root =>
     {
         Read(root, options);
         readAdditional?.Invoke(root);
@@ -49,7 +53,8 @@ internal static partial class GossipConfiguration
     /// Warns of unknown keys in the <c>Listener</c> subsection (GossipWebListenerOptions). The .NET configuration binder reads that subsection, and
     /// silently ignores unknown keys.
     /// </summary>
-    public static void WarnOfUnknownListenerKeys(OptionSection section) => section.Subsection("Listener", static () => "", static (listener, _) => listener.MarkKnown("Url"));
+    public static void WarnOfUnknownListenerKeys(OptionSection section) =>
+        section.Subsection("Listener", static () => "", static (listener, _) => listener.MarkKnown("Url"));
 
     private static void Read(OptionSection section, GossipOptions options)
     {

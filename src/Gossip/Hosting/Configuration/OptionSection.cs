@@ -81,7 +81,8 @@ internal sealed class OptionSection
         var entries = option.GetChildren().ToList();
         if (entries.Count > 0 && !string.IsNullOrWhiteSpace(option.Value))
         {
-            Failures.Add($"{Path(key)} has a value and numbered entries such as {entries[0].Path}, which contradict each other: remove the value or the entries.");
+            Failures.Add(
+                $"{Path(key)} has a value and numbered entries such as {entries[0].Path}, which contradict each other: remove the value or the entries.");
             return;
         }
 
@@ -151,7 +152,9 @@ internal sealed class OptionSection
         var isEnabled = true;
         if (option.Value is { Length: > 0 } value && (!TextValue.TryParseBoolean(TextValue.Unquote(value), out isEnabled) || (!isEnabled && remove is null)))
         {
-            Failures.Add($"{Path(key)} is '{value}', but it is a section: write true for the defaults, {(remove is null ? "" : "false to switch it off, ")}or set its options.");
+            Failures.Add(
+                $"{Path(key)} is '{value}', but it is a section: "
+                + $"write true for the defaults, {(remove is null ? "" : "false to switch it off, ")}or set its options.");
             return;
         }
 
@@ -214,7 +217,9 @@ internal sealed class OptionSection
         foreach (var key in _children.Keys.Where(key => !_known.Contains(key)))
         {
             var nearest = _known.MinBy(known => SpellingSuggestion.Distance(key, known))!;
-            Warnings.Add($"{Path(key)} is not an option, and has no effect{(SpellingSuggestion.IsNear(key, nearest) ? $": write {Path(nearest)}, if you mean that option" : "")}.");
+            Warnings.Add(
+                $"{Path(key)} is not an option, "
+                + $"and has no effect{(SpellingSuggestion.IsNear(key, nearest) ? $": write {Path(nearest)}, if you mean that option" : "")}.");
         }
     }
 }

@@ -134,7 +134,8 @@ public sealed class GossipWebEndpoint
 
         if (!_tokens.IsRequired && _node.Options is { EncryptionKeys.Count: 0, AllowPlaintext: false } && !IsLocal(request))
         {
-            return GossipWebAnswer.Refuse(HttpStatusCode.Forbidden, "This node has neither Web.Token nor EncryptionKeys, so it accepts requests from its own machine only.");
+            return GossipWebAnswer.Refuse(
+                HttpStatusCode.Forbidden, "This node has neither Web.Token nor EncryptionKeys, so it accepts requests from its own machine only.");
         }
 
         if (IsPost(request))
@@ -146,7 +147,10 @@ public sealed class GossipWebEndpoint
 
         if (request.AcceptWebSocket is null)
         {
-            return GossipWebAnswer.Refuse(HttpStatusCode.UpgradeRequired, "This is a gossip endpoint: it accepts only WebSockets and POST requests from other nodes.", ("Upgrade", "websocket"));
+            return GossipWebAnswer.Refuse(
+                HttpStatusCode.UpgradeRequired,
+                "This is a gossip endpoint: it accepts only WebSockets and POST requests from other nodes.",
+                ("Upgrade", "websocket"));
         }
 
         return _node.CanAcceptLink ? null : GossipWebAnswer.Refuse(HttpStatusCode.ServiceUnavailable, HttpAnswer.NoRoomMessage);
@@ -168,7 +172,8 @@ public sealed class GossipWebEndpoint
 
     private static bool IsPost(GossipWebRequest request) => string.Equals(request.Method, "POST", StringComparison.OrdinalIgnoreCase);
 
-    private static bool IsLocal(GossipWebRequest request) => !request.IsForwardedOrFromBrowser && (request.Remote is null || IPAddress.IsLoopback(request.Remote.Address));
+    private static bool IsLocal(GossipWebRequest request) =>
+        !request.IsForwardedOrFromBrowser && (request.Remote is null || IPAddress.IsLoopback(request.Remote.Address));
 
     private static NodeEndpoint SourceOf(IPEndPoint? remote) => remote is null
         ? NodeEndpoint.NotListening

@@ -73,7 +73,8 @@ internal sealed class DatagramInbox(IMessagingHost host, MessageIntake intake, B
                 continue;
             }
 
-            var isValid = Envelope.TryReadShort(reader.Bytes, MessageMode.BestEffort, number++, header.Created, out var envelope) && envelope.Mode == MessageMode.BestEffort;
+            var isValid = Envelope.TryReadShort(reader.Bytes, MessageMode.BestEffort, number++, header.Created, out var envelope)
+                && envelope.Mode == MessageMode.BestEffort;
             if (isValid && !isQueued && !intake.IsStopping && intake.FindInline(envelope) is not null)
             {
                 run = (run.Count == 0 ? start : run.Start, reader.Position, run.Count + 1, envelope.Type);

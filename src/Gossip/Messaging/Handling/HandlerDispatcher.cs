@@ -146,7 +146,10 @@ internal sealed partial class HandlerDispatcher
         {
             _closed = true;
             InboundMessage[] unstarted =
-                [.. _allSlots.SelectMany(static slot => slot.TakeUnstarted()), .. _readyHandlers.SelectMany(static handler => handler.TakeReady()), .. _gatedHandlers.SelectMany(static entry => entry.TakeWaitingAtGates()), .. _orders.SelectMany(static order => order.Take(static _ => true))];
+                [.. _allSlots.SelectMany(static slot =>
+                    slot.TakeUnstarted()), .. _readyHandlers.SelectMany(static handler =>
+                        handler.TakeReady()), .. _gatedHandlers.SelectMany(static entry =>
+                            entry.TakeWaitingAtGates()), .. _orders.SelectMany(static order => order.Take(static _ => true))];
             _readyHandlers.Clear();
             _orders.Clear();
             _waiting = 0;

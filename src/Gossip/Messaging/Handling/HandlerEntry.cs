@@ -109,7 +109,8 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     }
 
     /// <summary>Removes and returns the messages that wait at a gate.</summary>
-    public IEnumerable<InboundMessage> TakeWaitingAtGates() => [.. _gatesByKey.Values.SelectMany(static gate => gate.Clear()), .. _concurrencyGate?.Clear() ?? []];
+    public IEnumerable<InboundMessage> TakeWaitingAtGates() =>
+        [.. _gatesByKey.Values.SelectMany(static gate => gate.Clear()), .. _concurrencyGate?.Clear() ?? []];
 }
 
 /// <summary>The gates that a message passes, in order: the gate of its ordering key, then the gate of the handler's concurrency limit.</summary>

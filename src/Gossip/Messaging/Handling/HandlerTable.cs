@@ -17,7 +17,8 @@ internal sealed class HandlerTable
 
     /// <summary>The number of waiting messages for each application handler, by message type.</summary>
     public IEnumerable<(int Type, int Waiting)> Waiting => _handlers
-        .Where(static pair => pair.Key >= Key(MessageTypeNumber.FirstLibrary, MessageVerb.Message) || pair.Key == Key(TopicMessage.Publication, MessageVerb.Message))
+        .Where(static pair =>
+            pair.Key >= Key(MessageTypeNumber.FirstLibrary, MessageVerb.Message) || pair.Key == Key(TopicMessage.Publication, MessageVerb.Message))
         .Select(static pair => (pair.Key >> 1, pair.Value.Waiting));
 
     public HandlerEntry? Find(int type, MessageVerb verb) => _handlers.GetValueOrDefault(Key(type, verb));
@@ -30,7 +31,8 @@ internal sealed class HandlerTable
         return _handlers.TryAdd(Key(type, verb), entry)
             ? new Registration(this, new(Key(type, verb), entry))
             : throw new MessageTypeException(
-                $"Message type {type} already has a {(verb == MessageVerb.Request ? "request" : "message")} handler: dispose the first registration, or use another type number.");
+                $"Message type {type} already has a {(verb == MessageVerb.Request ? "request" : "message")} handler: "
+                + "dispose the first registration, or use another type number.");
     }
 
     private static int Key(int type, MessageVerb verb) => (type << 1) | (verb == MessageVerb.Request ? 1 : 0);

@@ -34,8 +34,8 @@ public abstract class MessageOrdering
     }
 
     /// <summary>
-    /// Gets the key of a message, or null for an unordered message. <paramref name="boxedSender"/> is optional: an already boxed copy of the sender, which saves an
-    /// allocation.
+    /// Gets the key of a message, or null for an unordered message. <paramref name="boxedSender"/> is optional: an already boxed copy of the sender, which
+    /// saves an allocation.
     /// </summary>
     internal abstract object? KeyOf(MessageContext context, object? boxedSender);
 

@@ -77,7 +77,9 @@ internal sealed partial class LanePeer
             foreach (var call in _calls.Clear())
             {
                 // A message counts as refused only if the previous generation certainly did not handle it. Any other message ends with SendOutcome.Left.
-                End(call, _out.Find(call.Number)?.IsKnownUnhandled(firstRefused) == true ? Answer.Refused(Refusal.WrongGeneration) : MemberLeftAnswer, ref changes);
+                End(call, _out.Find(call.Number)?.IsKnownUnhandled(firstRefused) == true
+                    ? Answer.Refused(Refusal.WrongGeneration)
+                    : MemberLeftAnswer, ref changes);
             }
 
             EndAll(MemberLeftAnswer, ref changes);
@@ -110,7 +112,8 @@ internal sealed partial class LanePeer
             }
 
             // TimedOut is not sent, because the requester detects the timeout itself.
-            if (_closeReason is null && answer.Outcome != SendOutcome.TimedOut && _out.AnswerBytes < (answer.Reply.Size == 0 ? MaxAnswerBytesWithReceipts : MaxAnswerBytes))
+            if (_closeReason is null && answer.Outcome != SendOutcome.TimedOut
+                && _out.AnswerBytes < (answer.Reply.Size == 0 ? MaxAnswerBytesWithReceipts : MaxAnswerBytes))
             {
                 _out.Add(mode == MessageMode.Request ? MessageKind.Reply : MessageKind.Receipt, sequence, answer);
                 _unsentAnswers++;
@@ -120,7 +123,8 @@ internal sealed partial class LanePeer
 
     public override void Send(bool mayDefer)
     {
-        if (Volatile.Read(ref _unsentAnswers) is var unsent && (unsent == 0 || (mayDefer && _answerAt != TimeSpan.MaxValue && unsent % AnswersPerClockRead != 1)))
+        if (Volatile.Read(ref _unsentAnswers) is var unsent
+            && (unsent == 0 || (mayDefer && _answerAt != TimeSpan.MaxValue && unsent % AnswersPerClockRead != 1)))
         {
             return;
         }
@@ -164,7 +168,9 @@ internal sealed partial class LanePeer
             var now = _table.Now;
             _lastUsedAt = now;
             _inboundConnection = connection;
-            _connection = _connection is RelayedConnection && connection is not RelayedConnection ? null : _connection; // a direct connection works, so stop relaying
+
+            // A direct connection works, so stop relaying.
+            _connection = _connection is RelayedConnection && connection is not RelayedConnection ? null : _connection;
             _ackRequests = 0;
             if (_failures > 0)
             {
@@ -190,7 +196,8 @@ internal sealed partial class LanePeer
             }
 
             _unacknowledgedBytes += size + LaneFrame.Overhead;
-            _mustAcknowledge |= header.IsAckRequested || arrival is LaneArrival.Duplicate or LaneArrival.OutOfOrder || _unacknowledgedBytes >= MaxUnacknowledgedBytes;
+            _mustAcknowledge |= header.IsAckRequested || arrival is LaneArrival.Duplicate or LaneArrival.OutOfOrder
+                || _unacknowledgedBytes >= MaxUnacknowledgedBytes;
             if (arrival == LaneArrival.Next && _acknowledgeAt == TimeSpan.MaxValue)
             {
                 _acknowledgeAt = now + AcknowledgementDelay;
@@ -245,7 +252,8 @@ internal sealed partial class LanePeer
                 case MessageKind.Envelope:
                     if (Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber, header.Created, out var envelope))
                     {
-                        _ = (!_table.Intake.IsStopping && _table.Intake.TryRunInline(origin, envelope)) || _table.Intake.TryAccept(origin, envelope, OrderingKey);
+                        _ = (!_table.Intake.IsStopping && _table.Intake.TryRunInline(origin, envelope))
+                            || _table.Intake.TryAccept(origin, envelope, OrderingKey);
                     }
                     else
                     {
@@ -256,7 +264,8 @@ internal sealed partial class LanePeer
                     callNumber++;
                     break;
                 case MessageKind.Skipped:
-                    skipped += Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber, header.Created, out var skippedEnvelope) && skippedEnvelope.Mode == MessageMode.Reliable ? 1UL : 0;
+                    skipped += Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber, header.Created, out var skippedEnvelope)
+                        && skippedEnvelope.Mode == MessageMode.Reliable ? 1UL : 0;
                     callNumber++;
                     break;
                 case MessageKind.Receipt or MessageKind.Reply:

@@ -104,10 +104,18 @@ internal sealed partial class LanePeer
 
         foreach (var waiting in _waiting.Where(waiting => waiting.Call.Deadline <= now).ToArray())
         {
-            End(waiting.Call, new Answer(SendOutcome.TimedOut, waiting.HasSlot ? $"no answer within {waiting.Call.Timeout}" : $"{Refusal.TooManyPending}; timed out after {waiting.Call.Timeout}"), ref changes);
+            End(waiting.Call, new Answer(
+                SendOutcome.TimedOut,
+                waiting.HasSlot
+                    ? $"no answer within {waiting.Call.Timeout}"
+                    : $"{Refusal.TooManyPending}; timed out after {waiting.Call.Timeout}"), ref changes);
         }
 
-        _earliestDeadline = _calls.All.Concat(_waiting.Select(static waiting => waiting.Call)).Select(static call => call.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        _earliestDeadline = _calls.All
+            .Concat(_waiting.Select(static waiting => waiting.Call))
+            .Select(static call => call.Deadline)
+            .DefaultIfEmpty(TimeSpan.MaxValue)
+            .Min();
     }
 
     /// <summary>

@@ -86,7 +86,8 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
         }
     }
 
-    public ValueTask<SendResult> SendAsync(in LaneMessage message, TimeSpan timeout, QueueFullMode whenFull, bool failsFast, CancellationToken cancellationToken)
+    public ValueTask<SendResult> SendAsync(
+        in LaneMessage message, TimeSpan timeout, QueueFullMode whenFull, bool failsFast, CancellationToken cancellationToken)
     {
         LaneSend send;
         Changes changes = default;
@@ -226,7 +227,8 @@ internal sealed partial class LanePeer : AnswerPath, IThreadPoolWorkItem
             return;
         }
 
-        call.WaitingNode = _waiting.AddLast(new WaitingCall(call, message.ToEncoded(_table.Clock.GetUtcNow()), whenFull == QueueFullMode.DropOldest) { HasSlot = hasSlot });
+        call.WaitingNode = _waiting.AddLast(
+            new WaitingCall(call, message.ToEncoded(_table.Clock.GetUtcNow()), whenFull == QueueFullMode.DropOldest) { HasSlot = hasSlot });
         ScheduleTimeout(call);
         if (!hasSlot)
         {

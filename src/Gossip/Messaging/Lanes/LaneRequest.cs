@@ -36,11 +36,15 @@ internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance 
     {
         _completion.GetResult(token);
         _cancellation.Unregister();
-        return CancelledBy.IsCancellationRequested ? throw new TaskCanceledException("The request was cancelled.", innerException: null, CancelledBy) : (_peer!.Instance, _answer);
+        return CancelledBy.IsCancellationRequested
+            ? throw new TaskCanceledException("The request was cancelled.", innerException: null, CancelledBy)
+            : (_peer!.Instance, _answer);
     }
 
     public ValueTaskSourceStatus GetStatus(short token) =>
-        _completion.GetStatus(token) is var status && status != ValueTaskSourceStatus.Pending && CancelledBy.IsCancellationRequested ? ValueTaskSourceStatus.Canceled : status;
+        _completion.GetStatus(token) is var status && status != ValueTaskSourceStatus.Pending && CancelledBy.IsCancellationRequested
+            ? ValueTaskSourceStatus.Canceled
+            : status;
 
     public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);

@@ -283,7 +283,9 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
             return peer;
         }
 
-        return peer?.Instance.Generation > sender.Generation || (host.View.Find(sender.Id) is null && !TryMakeRoomForNonMember()) ? null : GetOrCreatePeer(sender);
+        return peer?.Instance.Generation > sender.Generation || (host.View.Find(sender.Id) is null && !TryMakeRoomForNonMember())
+            ? null
+            : GetOrCreatePeer(sender);
     }
 
     private bool TryMakeRoomForNonMember()

@@ -99,7 +99,8 @@ internal sealed class LaneSend(LanePeer peer, bool isReusable) : PendingCall, IV
             return;
         }
 
-        _result.SetResult(answer.Outcome == SendOutcome.Handled ? peer.HandledResult : new SendResult([new TargetResult(peer.Instance, answer.Outcome, answer.Error)]));
+        _result.SetResult(
+            answer.Outcome == SendOutcome.Handled ? peer.HandledResult : new SendResult([new TargetResult(peer.Instance, answer.Outcome, answer.Error)]));
         if (!isReusable) // a reusable object may already belong to another message
         {
             Interlocked.MemoryBarrier();

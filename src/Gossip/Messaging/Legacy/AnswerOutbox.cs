@@ -11,7 +11,9 @@ namespace Gossip.Messaging;
 /// arrived. Answers that are added during a send share the next packet, and one receipt can cover consecutive handled messages. After adding an answer, call
 /// <see cref="Send(bool)"/>. Thread-safe.
 /// </summary>
-internal sealed class AnswerOutbox(IMessagingHost host, DeliveryWindows windows, BackgroundWorkTracker backgroundWork, NodeInstance to, ITransportConnection connection) : AnswerPath, IThreadPoolWorkItem
+internal sealed class AnswerOutbox(
+    IMessagingHost host, DeliveryWindows windows, BackgroundWorkTracker backgroundWork, NodeInstance to, ITransportConnection connection)
+        : AnswerPath, IThreadPoolWorkItem
 {
     /// <summary>The size of a packet that several answers share, in bytes.</summary>
     private const int SharedPacketSize = 32 * 1024;

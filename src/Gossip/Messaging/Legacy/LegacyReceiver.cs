@@ -7,7 +7,15 @@ namespace Gossip.Messaging;
 /// Receives reliable messages, requests and answers in the format of version 0.1. In that format, each message carries its own target and sequence number.
 /// </summary>
 internal sealed class LegacyReceiver(
-    IMessagingHost host, DeliveryWindows windows, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessageIntake intake, PendingDeliveries pending, PartStore parts, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
+    IMessagingHost host,
+    DeliveryWindows windows,
+    HandlerDispatcher dispatcher,
+    HandlerInvocation invocation,
+    MessageIntake intake,
+    PendingDeliveries pending,
+    PartStore parts,
+    BackgroundWorkTracker backgroundWork,
+    MessagingCounters counters)
 {
     /// <summary>Handles an answer or a cancellation. Returns false when it is malformed.</summary>
     public bool TryHandle(MessageKind kind, ref MessageOrigin origin, ReadOnlySpan<byte> source)

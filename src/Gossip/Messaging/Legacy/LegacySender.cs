@@ -6,7 +6,8 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class LegacySender(PendingDeliveries pending, EnvelopeTransmitter transmitter)
 {
-    public ValueTask<SendResult> SendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
+    public ValueTask<SendResult> SendAsync(
+        NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var send = new PendingSend(to, body, timeout, options.FailsFast);
         pending.Begin(send, options.WhenFull);

@@ -23,7 +23,8 @@ internal sealed partial class PendingDeliveries
     private bool _closed;
     private TaskCompletionSource? _idle;
 
-    public PendingDeliveries(IMessagingHost host, EnvelopeTransmitter transmitter, PayloadFormats formats, MessagingCounters counters, int capacity, int maxDroppable)
+    public PendingDeliveries(
+        IMessagingHost host, EnvelopeTransmitter transmitter, PayloadFormats formats, MessagingCounters counters, int capacity, int maxDroppable)
     {
         _host = host;
         _transmitter = transmitter;
@@ -140,7 +141,9 @@ internal sealed partial class PendingDeliveries
     {
         lock (_gate)
         {
-            foreach (var peer in _peers.Values.Where(peer => peer.IsIdle && view.Find(peer.Instance.Id) is null && _host.Clients.Find(peer.Instance.Id) != peer.Instance).ToArray())
+            foreach (var peer in _peers.Values
+                .Where(peer => peer.IsIdle && view.Find(peer.Instance.Id) is null && _host.Clients.Find(peer.Instance.Id) != peer.Instance)
+                .ToArray())
             {
                 Forget(peer, MemberLeftAnswer);
             }

@@ -7,8 +7,8 @@ namespace Gossip.Messaging;
 internal abstract class PendingDelivery(NodeInstance target, SequenceSpace space, ReadOnlyMemory<byte> body, TimeSpan timeout, bool failsFast)
 {
     /// <summary>
-    /// The number of failed attempts after which a delivery can end early (see <see cref="ShouldFailFast"/>). These attempts take a few tenths of a second, which is
-    /// enough time to replace a broken connection.
+    /// The number of failed attempts after which a delivery can end early (see <see cref="ShouldFailFast"/>). These attempts take a few tenths of a second,
+    /// which is enough time to replace a broken connection.
     /// </summary>
     private const int FailFastAttempts = 4;
 
@@ -84,7 +84,8 @@ internal abstract class PendingDelivery(NodeInstance target, SequenceSpace space
 }
 
 /// <summary>A request that waits for its reply.</summary>
-internal sealed class PendingRequest(NodeInstance target, ReadOnlyMemory<byte> body, TimeSpan timeout) : PendingDelivery(target, SequenceSpace.Request, body, timeout, failsFast: false)
+internal sealed class PendingRequest(NodeInstance target, ReadOnlyMemory<byte> body, TimeSpan timeout)
+    : PendingDelivery(target, SequenceSpace.Request, body, timeout, failsFast: false)
 {
     private readonly TaskCompletionSource<Answer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

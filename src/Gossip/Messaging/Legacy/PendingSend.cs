@@ -42,7 +42,8 @@ internal sealed class PendingSend(NodeInstance target, ReadOnlyMemory<byte> body
             return;
         }
 
-        _result.SetResult(answer.Outcome == SendOutcome.Handled ? Peer!.HandledResult : new SendResult([new TargetResult(Target, answer.Outcome, answer.Error)]));
+        _result.SetResult(
+            answer.Outcome == SendOutcome.Handled ? Peer!.HandledResult : new SendResult([new TargetResult(Target, answer.Outcome, answer.Error)]));
         Interlocked.MemoryBarrier();
         _cancellation.Unregister(); // does not wait for a running callback, unlike Dispose
     }

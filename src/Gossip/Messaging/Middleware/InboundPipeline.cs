@@ -18,7 +18,11 @@ internal sealed class InboundPipeline
     }
 
     private static ValueTask<MessagePayload> RunFromAsync(
-        ImmutableArray<Chain<MessageMiddleware>.Entry> entries, int index, MessageHandler handler, MessageContext context, CancellationToken cancellationToken) =>
+        ImmutableArray<Chain<MessageMiddleware>.Entry> entries,
+        int index,
+        MessageHandler handler,
+        MessageContext context,
+        CancellationToken cancellationToken) =>
         index == entries.Length
             ? handler(context, cancellationToken)
             : entries[index].Middleware(context, (nextContext, token) => RunFromAsync(entries, index + 1, handler, nextContext, token), cancellationToken);

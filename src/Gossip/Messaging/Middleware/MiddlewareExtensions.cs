@@ -70,14 +70,16 @@ public static class MiddlewareExtensions
                 var reply = await next(context, cancellationToken).ConfigureAwait(false);
                 if (logger.IsEnabled(level))
                 {
-                    logger.Handled(level, context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Time.GetElapsedTime(start).TotalMilliseconds);
+                    logger.Handled(
+                        level, context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Time.GetElapsedTime(start).TotalMilliseconds);
                 }
 
                 return reply;
             }
             catch (Exception error)
             {
-                logger.NotHandled(context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Time.GetElapsedTime(start).TotalMilliseconds, error);
+                logger.NotHandled(
+                    context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Time.GetElapsedTime(start).TotalMilliseconds, error);
                 throw;
             }
         });
@@ -154,7 +156,8 @@ public static class MiddlewareExtensions
             }
             catch (OperationCanceledException error) when (timeoutCts.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
-                throw new TimeoutException($"The handler of message type {context.Type} took longer than {limit}. Make the handler faster, or raise the limit of LimitTime.", error);
+                throw new TimeoutException(
+                    $"The handler of message type {context.Type} took longer than {limit}. Make the handler faster, or raise the limit of LimitTime.", error);
             }
         });
     }

@@ -4,7 +4,8 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>The outcome of a message at its target, with the reason for a failure or the reply to a request.</summary>
-internal readonly record struct Answer(SendOutcome Outcome, string? Error = null, string? ErrorType = null, MessagePayload Reply = default, PartList Parts = default)
+internal readonly record struct Answer(
+    SendOutcome Outcome, string? Error = null, string? ErrorType = null, MessagePayload Reply = default, PartList Parts = default)
 {
     public static Answer NoHandler(int type) => new(SendOutcome.NoHandler, $"no handler for message type {type}");
 
@@ -45,13 +46,15 @@ internal static class Refusal
     public const string MissingParts = "some parts of the large payload are missing";
     public const string TooManyPending = "this node is at its limit of unfinished sends (MessagingOptions.MaxPending)";
 
-    public static string UnknownCodec(int id) => $"{UnknownCodecPrefix} {id}: add it to GossipOptions.MessageTypes on every node that may receive it, or use another codec";
+    public static string UnknownCodec(int id) =>
+        $"{UnknownCodecPrefix} {id}: add it to GossipOptions.MessageTypes on every node that may receive it, or use another codec";
 
     public static string UnknownCompression(int id) => $"{UnknownCompressionPrefix} {id}: add it to MessagingOptions.Compressors on every node";
 
     /// <summary>Whether the reason is an unknown codec or compression. A retry cannot succeed until the missing codec or compressor is added.</summary>
     public static bool IsUnknownEncoding(string? reason) =>
-        reason is not null && (reason.StartsWith(UnknownCodecPrefix, StringComparison.Ordinal) || reason.StartsWith(UnknownCompressionPrefix, StringComparison.Ordinal));
+        reason is not null
+            && (reason.StartsWith(UnknownCodecPrefix, StringComparison.Ordinal) || reason.StartsWith(UnknownCompressionPrefix, StringComparison.Ordinal));
 }
 
 /// <summary>
@@ -170,7 +173,9 @@ internal ref struct AnswerFields
                 return Answer.Refused(Refusal.MissingParts);
             }
 
-            return formats.TryDecode(_codec, _compression, _payload, reassembled, out var reply, out var refusal) ? new Answer(SendOutcome.Handled, Reply: reply) : Answer.Refused(refusal);
+            return formats.TryDecode(_codec, _compression, _payload, reassembled, out var reply, out var refusal)
+                ? new Answer(SendOutcome.Handled, Reply: reply)
+                : Answer.Refused(refusal);
         }
 
         return new Answer((SendOutcome)_outcome, Text(_error), Text(_errorType));

@@ -67,7 +67,13 @@ internal ref struct Envelope
 
     /// <summary>Encodes the fields that are the same for all targets.</summary>
     public static ReadOnlyMemory<byte> EncodeBody(
-        MessageMode mode, int type, in MessagePayload payload, DateTimeOffset created, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList parts = default)
+        MessageMode mode,
+        int type,
+        in MessagePayload payload,
+        DateTimeOffset created,
+        IReadOnlyDictionary<string, string>? headers,
+        TimeSpan timeout,
+        PartList parts = default)
     {
         var body = new byte[BodySizeBound(payload, headers)];
         var writer = new WireWriter(body);
@@ -122,7 +128,9 @@ internal ref struct Envelope
     public static void WriteShort(ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout)
     {
         var milliseconds = timeout == MessageLimits.DefaultTimeout ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds);
-        writer.Varint((ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(type) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId) + SizeOf(milliseconds)
+        writer.Varint(
+            (ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(type) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId)
+                + SizeOf(milliseconds)
             + (created == 0 ? 0 : 1 + sizeof(ulong)) + 1 + WireWriter.SizeOfVarint((ulong)payload.Size) + payload.Size));
         writer.Number(ModeField, mode == MessageMode.Request ? (int)mode : 0);
         writer.Number(TypeField, type);
@@ -153,7 +161,8 @@ internal ref struct Envelope
     }
 
     /// <summary>Whether the first field of a message is the given type number. Only numbers below 16 384 are recognised.</summary>
-    public static bool StartsWithType(ReadOnlySpan<byte> source, int type) => TryReadSmallField(ref source, TypeField, WireType.Varint, out var found) && found == type;
+    public static bool StartsWithType(ReadOnlySpan<byte> source, int type) =>
+        TryReadSmallField(ref source, TypeField, WireType.Varint, out var found) && found == type;
 
     public static bool TryRead(ReadOnlySpan<byte> source, out Envelope envelope)
     {

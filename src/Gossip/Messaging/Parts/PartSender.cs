@@ -70,10 +70,19 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
             if (remaining <= TimeSpan.Zero)
             {
                 return last is { Outcome: SendOutcome.Unreachable } ? last
-                    : new Answer(SendOutcome.TimedOut, last is { Outcome: SendOutcome.Refused } ? $"{Refusal.TargetBufferFull}; timed out after {timeout}" : $"not all parts of the message arrived within {timeout}");
+                    : new Answer(
+                        SendOutcome.TimedOut,
+                        last is { Outcome: SendOutcome.Refused }
+                            ? $"{Refusal.TargetBufferFull}; timed out after {timeout}"
+                            : $"not all parts of the message arrived within {timeout}");
             }
 
-            var (target, answer) = await request(to.Id, PartFormat.Type, part, new RequestOptions { Timeout = remaining < RetryTimeout ? remaining : RetryTimeout, MayCompress = false }, cancellationToken).ConfigureAwait(false);
+            var (target, answer) = await request(
+                to.Id,
+                PartFormat.Type,
+                part,
+                new RequestOptions { Timeout = remaining < RetryTimeout ? remaining : RetryTimeout, MayCompress = false },
+                cancellationToken).ConfigureAwait(false);
             if (target != to)
             {
                 return new Answer(SendOutcome.Left, "the member left, died or restarted");

@@ -102,7 +102,8 @@ internal sealed class PartStore
         PartialMessage? message;
         lock (_gate)
         {
-            if (!_partialMessages.TryGetValue((sender, list.Id), out message) || message.Parts.Count != list.Count || message.Parts.Keys.Max() != list.Count - 1)
+            if (!_partialMessages.TryGetValue((sender, list.Id), out message) || message.Parts.Count != list.Count
+                || message.Parts.Keys.Max() != list.Count - 1)
             {
                 return false;
             }

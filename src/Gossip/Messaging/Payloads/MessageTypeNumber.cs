@@ -16,5 +16,6 @@ public static class MessageTypeNumber
     internal static int Checked(int number) => number is >= FirstLibrary and <= Max
         ? number
         : throw new MessageTypeException(
-            $"{number} cannot be a message type. Choose a number from {FirstUser} to {Max} (libraries may start at {FirstLibrary}). Lower numbers are reserved.");
+            $"{number} cannot be a message type. Choose a number from {FirstUser} to {Max} (libraries may start at {FirstLibrary}). "
+            + "Lower numbers are reserved.");
 }

@@ -67,7 +67,8 @@ public sealed class MessageTypeRegistry
         var number = (int)codec.Kind;
         if (number is not (>= (int)PayloadKind.Json and <= (int)PayloadKind.Protobuf or >= FirstUserCodec and <= MaxCodec))
         {
-            throw new MessageTypeException($"{number} cannot be the number of codec '{codec.Name}'. Choose one from {FirstUserCodec} to {MaxCodec}. Lower numbers are reserved.");
+            throw new MessageTypeException(
+                $"{number} cannot be the number of codec '{codec.Name}'. Choose one from {FirstUserCodec} to {MaxCodec}. Lower numbers are reserved.");
         }
 
         Volatile.Write(ref _codecs[number], codec);

@@ -32,7 +32,9 @@ internal sealed class PayloadCompression
     public PayloadCompression(MessagingOptions options)
     {
         _preferred = [.. options.Compressors];
-        _known = _preferred.Append(BrotliCompressor.Default).DistinctBy(static compressor => compressor.Id).ToFrozenDictionary(static compressor => compressor.Id);
+        _known = _preferred.Append(BrotliCompressor.Default)
+            .DistinctBy(static compressor => compressor.Id)
+            .ToFrozenDictionary(static compressor => compressor.Id);
         _threshold = options.CompressAbove;
         _maxInflated = options.MaxInflatedSize is { } size ? new SizeLimit(size, nameof(options.MaxInflatedSize)) : options.MessageSizeLimit;
         AnnouncedIds = [.. _known.Keys.Where(static id => id != BrotliCompressor.BrotliId).Order().Select(static id => (byte)id)];
@@ -66,7 +68,8 @@ internal sealed class PayloadCompression
     /// Gets the number of bytes that a payload needs after decompression. The result is capped at the largest allowed decompressed size, because
     /// <see cref="TryDecode"/> refuses a larger payload.
     /// </summary>
-    public int GetRequiredSize(int compression, ReadOnlySpan<byte> source) => compression == None ? source.Length : Math.Clamp(GetUncompressedSize(compression, source), 0, _maxInflated.Bytes);
+    public int GetRequiredSize(int compression, ReadOnlySpan<byte> source) =>
+        compression == None ? source.Length : Math.Clamp(GetUncompressedSize(compression, source), 0, _maxInflated.Bytes);
 
     /// <summary>Copies or decompresses a payload into new memory.</summary>
     public bool TryDecode(int compression, ReadOnlySpan<byte> source, [NotNullWhen(true)] out byte[]? payload, [NotNullWhen(false)] out string? refusal)
@@ -119,7 +122,8 @@ internal sealed class PayloadCompression
 
     private static bool IsSupportedBy(ClusterMember? member, int compression) =>
         compression == BrotliCompressor.BrotliId
-        || (member?.SystemFacts.TryGetValue(FactKey, out MetadataValue reported) == true && reported.TryGet(out byte[]? ids) && ids?.Contains((byte)compression) == true);
+        || (member?.SystemFacts.TryGetValue(FactKey, out MetadataValue reported) == true && reported.TryGet(out byte[]? ids)
+            && ids?.Contains((byte)compression) == true);
 
     private static MessagePayload Compress(IPayloadCompressor? compressor, in MessagePayload payload)
     {
@@ -150,5 +154,6 @@ internal sealed class PayloadCompression
     // The lambdas have their own methods. Inside CompressFor, their closures would be allocated on every call, even without compression.
     private IPayloadCompressor? SelectCompressor(ClusterMember? to) => _preferred.FirstOrDefault(compressor => IsSupportedBy(to, compressor.Id));
 
-    private IPayloadCompressor? SelectCompressor(ImmutableArray<Target.Recipient> to) => _preferred.FirstOrDefault(compressor => to.All(recipient => IsSupportedBy(recipient.Member, compressor.Id)));
+    private IPayloadCompressor? SelectCompressor(ImmutableArray<Target.Recipient> to) =>
+        _preferred.FirstOrDefault(compressor => to.All(recipient => IsSupportedBy(recipient.Member, compressor.Id)));
 }

@@ -20,7 +20,8 @@ internal sealed class PayloadFormats(MessageTypeRegistry types, PayloadCompressi
     /// <param name="reassembled">The reassembled payload if the message was sent in parts, otherwise null. This method takes ownership of the array.</param>
     /// <param name="payload">The payload.</param>
     /// <param name="refusal">The reason for a failure.</param>
-    public bool TryDecode(int codec, int compressionId, ReadOnlySpan<byte> source, byte[]? reassembled, out MessagePayload payload, [NotNullWhen(false)] out string? refusal)
+    public bool TryDecode(
+        int codec, int compressionId, ReadOnlySpan<byte> source, byte[]? reassembled, out MessagePayload payload, [NotNullWhen(false)] out string? refusal)
     {
         payload = default;
         refusal = FindRefusal(codec, compressionId);

@@ -4,7 +4,15 @@ namespace Gossip.Messaging;
 /// An accepted message that is queued for its handler, with the state needed to answer it. This is a struct to avoid an allocation per message.
 /// </summary>
 internal readonly struct InboundMessage(
-    HandlerEntry handler, MessageContext context, MessageMode mode, TimeSpan timeout, long arrived, AnswerPath? answers, CancellationTokenSource? cancellation, object? boxedSender = null, ArrivalOrder? order = null)
+    HandlerEntry handler,
+    MessageContext context,
+    MessageMode mode,
+    TimeSpan timeout,
+    long arrived,
+    AnswerPath? answers,
+    CancellationTokenSource? cancellation,
+    object? boxedSender = null,
+    ArrivalOrder? order = null)
 {
     /// <summary>The handler that was registered when the message arrived.</summary>
     public HandlerEntry Handler { get; } = handler;

@@ -91,7 +91,8 @@ internal sealed class MessageIntake(
         var cancellation = envelope.Mode == MessageMode.Request
             ? invocation.Requests.Open(new RequestKey(origin.Sender, context.Id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
             : null;
-        var message = new InboundMessage(handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation, boxedSender, order)
+        var message = new InboundMessage(
+            handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation, boxedSender, order)
         {
             Oldest = envelope.Address.Oldest,
         };
@@ -143,7 +144,13 @@ internal sealed class MessageIntake(
     /// <summary>
     /// Reassembles the payload from its parts, and decompresses it. Checks for queue space first, so that a payload that does not fit is never decompressed.
     /// </summary>
-    private bool TryReadPayload(NodeInstance sender, in Envelope envelope, HandlerDispatcher targetDispatcher, HandlerEntry handler, out MessagePayload payload, [NotNullWhen(false)] out string? refusal)
+    private bool TryReadPayload(
+        NodeInstance sender,
+        in Envelope envelope,
+        HandlerDispatcher targetDispatcher,
+        HandlerEntry handler,
+        out MessagePayload payload,
+        [NotNullWhen(false)] out string? refusal)
     {
         payload = default;
         var size = parts.SizeOf(envelope.Parts, envelope.Payload.Length);
@@ -152,7 +159,9 @@ internal sealed class MessageIntake(
             : !targetDispatcher.HasRoom(handler, size) ? GetOverloadReason(targetDispatcher, handler, size)
             : !envelope.Parts.IsEmpty && !parts.TryReassemble(sender, envelope.Parts, envelope.Payload, out reassembled) ? Refusal.MissingParts
             : null;
-        if (refusal is null && formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled) is var requiredBytes && !targetDispatcher.HasRoom(handler, requiredBytes))
+        if (refusal is null
+            && formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled) is var requiredBytes
+            && !targetDispatcher.HasRoom(handler, requiredBytes))
         {
             refusal = GetOverloadReason(targetDispatcher, handler, requiredBytes);
         }
@@ -186,4 +195,5 @@ internal sealed class MessageIntake(
 /// <param name="Connection">The connection on which the packet arrived. Null for a datagram and for gossip.</param>
 /// <param name="Answers">The return path for answers. Null until a receiver of reliable messages or requests sets it.</param>
 /// <param name="IsSenderGone">Whether the cluster view shows that the sender has left, died or restarted.</param>
-internal readonly record struct MessageOrigin(NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false);
+internal readonly record struct MessageOrigin(
+    NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false);

@@ -9,7 +9,13 @@ namespace Gossip.Messaging;
 /// that read from the network, so it never blocks and never throws on bad input.
 /// </summary>
 internal sealed class MessageReceiver(
-    IMessagingHost host, LaneTable lanes, DatagramInbox datagrams, LegacyReceiver legacy, DeliveryWindows windows, MessageIntake intake, MessagingCounters counters)
+    IMessagingHost host,
+    LaneTable lanes,
+    DatagramInbox datagrams,
+    LegacyReceiver legacy,
+    DeliveryWindows windows,
+    MessageIntake intake,
+    MessagingCounters counters)
 {
     public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
@@ -19,7 +25,8 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetTimestamp(), connection, Answers: null, PendingDeliveries.IsGone(host.View, header.Sender));
+        var origin =
+            new MessageOrigin(header.Sender, host.TimeProvider.GetTimestamp(), connection, Answers: null, PendingDeliveries.IsGone(host.View, header.Sender));
         var body = packet[PacketHeader.Size..];
         var reader = new WireReader(body);
         while (reader.Next())
@@ -118,7 +125,8 @@ internal sealed class MessageReceiver(
     private bool TryAdmit(in MessageOrigin origin, SequenceSpace space, ulong sequence)
     {
         var sender = origin.Sender;
-        if (sender.Id == host.Self.Id || (space != SequenceSpace.Broadcast && origin.IsSenderGone) || (origin.Connection is null && host.View.Find(sender.Id) is null))
+        if (sender.Id == host.Self.Id || (space != SequenceSpace.Broadcast && origin.IsSenderGone)
+            || (origin.Connection is null && host.View.Find(sender.Id) is null))
         {
             counters.CountDropped();
             return false;

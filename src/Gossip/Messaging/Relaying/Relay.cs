@@ -42,7 +42,8 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
     /// <summary>Handles a received relay packet. The packet is dropped unless its sender is a member. Even then, its content is untrusted.</summary>
     public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
-        if (connection is null || !IsPresent(header.Sender) || !RelayFrame.TryRead(packet, out var kind, out var frame) || frame.Header.ClusterHash != host.ClusterHash)
+        if (connection is null || !IsPresent(header.Sender) || !RelayFrame.TryRead(packet, out var kind, out var frame)
+            || frame.Header.ClusterHash != host.ClusterHash)
         {
             counters.CountDropped();
             return;
@@ -92,7 +93,8 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
     }
 
     /// <summary>Sends an answer through the member that relayed the message.</summary>
-    public bool TrySend(ITransportConnection connection, NodeInstance target, ReadOnlySpan<byte> packet) => TrySend(connection, MessageKind.Relay, target, packet);
+    public bool TrySend(ITransportConnection connection, NodeInstance target, ReadOnlySpan<byte> packet) =>
+        TrySend(connection, MessageKind.Relay, target, packet);
 
     /// <summary>Gets the target of a packet that belongs to reliable messaging. Returns null for other packets, which are not relayed.</summary>
     private static NodeInstance? TargetOf(ReadOnlySpan<byte> packet)
@@ -105,8 +107,10 @@ internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCo
 
         return (MessageKind)reader.Field switch
         {
-            MessageKind.Envelope => Envelope.TryRead(reader.Bytes, out var envelope) && envelope.Mode != MessageMode.BestEffort ? envelope.Address.Target : null,
-            MessageKind.Lane or MessageKind.Receipt or MessageKind.Reply or MessageKind.Cancel => DeliveryAddress.TryRead(reader.Bytes, out var address) ? address.Target : null,
+            MessageKind.Envelope =>
+                Envelope.TryRead(reader.Bytes, out var envelope) && envelope.Mode != MessageMode.BestEffort ? envelope.Address.Target : null,
+            MessageKind.Lane or MessageKind.Receipt or MessageKind.Reply or MessageKind.Cancel =>
+                DeliveryAddress.TryRead(reader.Bytes, out var address) ? address.Target : null,
             _ => null,
         };
     }

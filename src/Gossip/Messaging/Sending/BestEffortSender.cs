@@ -8,14 +8,21 @@ namespace Gossip.Messaging;
 
 /// <summary>Sends best-effort messages: once, without retries. A message to a single node is encoded in pooled memory, so that it creates no garbage.</summary>
 internal sealed class BestEffortSender(
-    IMessagingHost host, LaneTable lanes, PendingDeliveries pending, EnvelopeTransmitter transmitter, PayloadCompression compression, MessagingCounters counters, QueueSpaceWaiter spaceWaiter)
+    IMessagingHost host,
+    LaneTable lanes,
+    PendingDeliveries pending,
+    EnvelopeTransmitter transmitter,
+    PayloadCompression compression,
+    MessagingCounters counters,
+    QueueSpaceWaiter spaceWaiter)
 {
     /// <summary>Sends to one node. Completes at once, unless the message must travel on a connection whose send queue is full.</summary>
     public ValueTask<SendResult> SendAsync(NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var view = host.View;
         if (view.Find(to) is not { IsLocal: false, IsPresent: true } member || options.Headers is not null
-            || FindOutbox(member, Envelope.BodySizeBound(payload, headers: null)) is not { } outbox || (options.MayCompress && compression.ShouldCompress(payload)))
+            || FindOutbox(member, Envelope.BodySizeBound(payload, headers: null)) is not { } outbox
+            || (options.MayCompress && compression.ShouldCompress(payload)))
         {
             return EncodeAndSendAsync(view, to, type, payload, options, cancellationToken);
         }
@@ -25,7 +32,8 @@ internal sealed class BestEffortSender(
         return new ValueTask<SendResult>(outbox.TrySend(member, message) ? outbox.SentResult : outbox.NotSentResult);
     }
 
-    private ValueTask<SendResult> EncodeAndSendAsync(ClusterView view, NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private ValueTask<SendResult> EncodeAndSendAsync(
+        ClusterView view, NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         if (to == view.Local.Id)
         {
@@ -192,7 +200,10 @@ internal sealed class BestEffortSender(
         {
             return wait.IsDropped
                 ? new TargetResult(recipient.Instance, SendOutcome.Refused, Refusal.Dropped)
-                : new TargetResult(recipient.Instance, SendOutcome.TimedOut, wait.HasTimedOut ? $"{Refusal.QueueFull}, and stayed full for {options.Timeout}" : Refusal.Stopping);
+                : new TargetResult(
+                    recipient.Instance,
+                    SendOutcome.TimedOut,
+                    wait.HasTimedOut ? $"{Refusal.QueueFull}, and stayed full for {options.Timeout}" : Refusal.Stopping);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

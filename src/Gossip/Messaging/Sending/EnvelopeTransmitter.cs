@@ -91,7 +91,8 @@ internal sealed class EnvelopeTransmitter(IMessagingHost host)
             }
 
             var written = packet.AsSpan(0, end);
-            return end == start || (to == NodeEndpoint.NotListening ? host.Clients.TrySend(target, written) : host.Transport.TrySendFrameWithoutFlush(to, written));
+            return end == start
+                || (to == NodeEndpoint.NotListening ? host.Clients.TrySend(target, written) : host.Transport.TrySendFrameWithoutFlush(to, written));
         }
         finally
         {

@@ -7,7 +7,13 @@ namespace Gossip.Messaging;
 /// Sends messages and requests: resolves the targets, encodes the message once for all targets, and delivers it with the requested guarantee.
 /// </summary>
 internal sealed class MessageSender(
-    IMessagingHost host, LaneTable lanes, LegacySender legacy, PayloadCompression compression, BestEffortSender bestEffort, PartSender parts, SizeLimit maxMessage)
+    IMessagingHost host,
+    LaneTable lanes,
+    LegacySender legacy,
+    PayloadCompression compression,
+    BestEffortSender bestEffort,
+    PartSender parts,
+    SizeLimit maxMessage)
 {
     public ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
@@ -50,7 +56,9 @@ internal sealed class MessageSender(
     /// <param name="type">The type number.</param>
     /// <param name="payload">The content.</param>
     /// <param name="options">The options, of which only the timeout is used.</param>
-    /// <param name="hasMiddlewareOrMetrics">Whether outbound middleware or metrics are active. The message must then take the normal send path, which runs them.</param>
+    /// <param name="hasMiddlewareOrMetrics">
+    /// Whether outbound middleware or metrics are active. The message must then take the normal send path, which runs them.
+    /// </param>
     public bool? TryPost(NodeId to, int type, in MessagePayload payload, SendOptions options, bool hasMiddlewareOrMetrics)
     {
         var view = host.View;
@@ -86,7 +94,8 @@ internal sealed class MessageSender(
         using var activity = GossipTracing.StartSend("gossip.request", type, ActivityKind.Client);
         try
         {
-            var (target, answer) = await RequestOneAsync(to, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
+            var (target, answer) = await RequestOneAsync(
+                to, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
             GossipTracing.SetOutcome(activity, answer.Outcome, answer.Error);
             return (target, answer);
         }
@@ -117,13 +126,15 @@ internal sealed class MessageSender(
         var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
         return PartSender.IsLarge(content)
             ? RequestLargeAsync(recipient, type, content, options, cancellationToken)
-            : RequestAsync(recipient, type, Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default), options.Timeout, cancellationToken);
+            : RequestAsync(
+                recipient, type, Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default), options.Timeout, cancellationToken);
     }
 
     private async ValueTask<(NodeInstance Target, Answer Answer)> RequestLargeAsync(
         Target.Recipient recipient, int type, MessagePayload content, RequestOptions options, CancellationToken cancellationToken)
     {
-        var partsResult = await SendPartsAsync(recipient.Instance, parts.CreatePartList(content), content, options.Timeout, cancellationToken).ConfigureAwait(false);
+        var partsResult = await SendPartsAsync(recipient.Instance, parts.CreatePartList(content), content, options.Timeout, cancellationToken)
+            .ConfigureAwait(false);
         if (partsResult.Failure is { } failure)
         {
             return (recipient.Instance, failure);
@@ -152,7 +163,8 @@ internal sealed class MessageSender(
             var (target, answer) = await RequestAsync(to, type, payload, options with { Timeout = remaining }, cancellationToken).ConfigureAwait(false);
             var delay = RetrySchedule.AfterFailure(attempts);
             remaining = options.Timeout - host.TimeProvider.GetElapsedTime(start) - delay;
-            if (answer.Outcome is not (SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left) || Refusal.IsUnknownEncoding(answer.Error) || to == host.Self.Id || remaining <= TimeSpan.Zero)
+            if (answer.Outcome is not (SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left) || Refusal.IsUnknownEncoding(answer.Error)
+                || to == host.Self.Id || remaining <= TimeSpan.Zero)
             {
                 return (target, answer);
             }
@@ -172,10 +184,12 @@ internal sealed class MessageSender(
 
         var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
         var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
-        return SendReliablyAsync(recipient, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, options.Timeout, cancellationToken);
+        return SendReliablyAsync(
+            recipient, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, options.Timeout, cancellationToken);
     }
 
-    private ValueTask<SendResult> SendReliablyAsync(in Target.Recipient recipient, in LaneMessage message, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
+    private ValueTask<SendResult> SendReliablyAsync(
+        in Target.Recipient recipient, in LaneMessage message, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
@@ -193,7 +207,8 @@ internal sealed class MessageSender(
         using var activity = GossipTracing.StartSend("gossip.send", type, ActivityKind.Producer);
         try
         {
-            var result = await SendToRecipientsAsync(target, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
+            var result = await SendToRecipientsAsync(
+                target, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
             var firstFailure = result.Targets.FirstOrDefault(static target => !target.Succeeded);
             GossipTracing.SetOutcome(activity, firstFailure.Outcome, firstFailure.Error);
             return result;
@@ -259,7 +274,8 @@ internal sealed class MessageSender(
         Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout, list);
 
     /// <summary>Prepares a message for one node. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
-    private LaneMessage Encode(MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList list) =>
+    private LaneMessage Encode(
+        MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList list) =>
         headers is null && list.IsEmpty
             ? new LaneMessage(mode, type, payload, timeout)
             : new LaneMessage(Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list));
@@ -278,7 +294,8 @@ internal sealed class MessageSender(
         var start = host.TimeProvider.GetTimestamp();
         var failure = await parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
         var remaining = timeout - host.TimeProvider.GetElapsedTime(start);
-        return (list, remaining, failure ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
+        return (list, remaining, failure
+            ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
     }
 
     /// <summary>
@@ -286,7 +303,12 @@ internal sealed class MessageSender(
     /// the tail of the payload.
     /// </summary>
     private async Task<ImmutableArray<TargetResult>> SendLargeAsync(
-        ImmutableArray<Target.Recipient> recipients, PartList list, MessagePayload payload, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
+        ImmutableArray<Target.Recipient> recipients,
+        PartList list,
+        MessagePayload payload,
+        ReadOnlyMemory<byte> body,
+        SendOptions options,
+        CancellationToken cancellationToken)
     {
         return [.. await Task.WhenAll(recipients.Select(SendAsync)).ConfigureAwait(false)];
 
@@ -300,7 +322,8 @@ internal sealed class MessageSender(
             var partsResult = await SendPartsAsync(recipient.Instance, list, payload, options.Timeout, cancellationToken).ConfigureAwait(false);
             return partsResult.Failure is { } failure
                 ? new TargetResult(recipient.Instance, failure.Outcome, failure.Error)
-                : (await SendReliablyAsync(recipient, new LaneMessage(body), options, partsResult.TimeLeft, cancellationToken).ConfigureAwait(false)).Targets[0];
+                : (await SendReliablyAsync(recipient, new LaneMessage(body), options, partsResult.TimeLeft, cancellationToken)
+                    .ConfigureAwait(false)).Targets[0];
         }
     }
 

@@ -9,8 +9,8 @@ internal static class RetrySchedule
     private const int MaxDoublings = 8;
 
     /// <summary>
-    /// The size in bytes below which the transmission time is ignored. Such a message takes less than a tenth of <see cref="NoAnswerInterval"/> to transmit, even at
-    /// <see cref="SlowestRate"/>.
+    /// The size in bytes below which the transmission time is ignored. Such a message takes less than a tenth of <see cref="NoAnswerInterval"/> to transmit,
+    /// even at <see cref="SlowestRate"/>.
     /// </summary>
     private const int SmallSize = 8 * 1024;
 

@@ -57,7 +57,9 @@ public sealed class SendResult
 
     /// <summary>Formats the outcome at each target, for people and logs.</summary>
     /// <returns>For example <c>362a2e4f@4833: Handled, 9a1b22c0@4911: NoHandler (no handler for message type 200)</c>.</returns>
-    public override string ToString() => IsEmpty ? "no target" : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
+    public override string ToString() =>
+        IsEmpty ? "no target" : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
 
-    internal static string Describe(NodeInstance target, SendOutcome outcome, string? error) => error is null ? $"{target}: {outcome}" : $"{target}: {outcome} ({UntrustedText.Clean(error)})";
+    internal static string Describe(NodeInstance target, SendOutcome outcome, string? error) =>
+        error is null ? $"{target}: {outcome}" : $"{target}: {outcome} ({UntrustedText.Clean(error)})";
 }

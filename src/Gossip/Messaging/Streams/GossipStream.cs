@@ -14,7 +14,10 @@ namespace Gossip;
 /// the other side can continue to write. A slow reader slows down the writer of its own stream, but does not affect other streams.
 /// </remarks>
 [SuppressMessage("Naming", "CA1711", Justification = "Stream is the usual word for it, and AsStream returns it as a System.IO.Stream.")]
-[SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the stream has ended.")]
+[SuppressMessage(
+    "Reliability",
+    "CA1001",
+    Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the stream has ended.")]
 public sealed partial class GossipStream : IDuplexPipe, IAsyncDisposable
 {
     internal GossipStream(StreamLink link, StreamKey key, StreamState state, StreamParameters parameters, StreamSlot slot)

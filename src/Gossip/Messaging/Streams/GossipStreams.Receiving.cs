@@ -204,7 +204,11 @@ public sealed partial class GossipStreams
 
         var link = GetOrCreateLink(connection, sender);
         var stream = new GossipStream(
-            link, new StreamKey(number, IsLocallyOpened: true), new StreamState(answer.Window, _options.Window, isAnswerPending: false), pending.Parameters, pending.Slot);
+            link,
+            new StreamKey(number, IsLocallyOpened: true),
+            new StreamState(answer.Window, _options.Window, isAnswerPending: false),
+            pending.Parameters,
+            pending.Slot);
         link.Add(stream);
         _keepAlive.Start();
         pending.Done.TrySetResult(stream);
@@ -214,7 +218,8 @@ public sealed partial class GossipStreams
     private void ResetAbandonedStream(ulong number, ITransportConnection connection)
     {
         Span<byte> packet = stackalloc byte[MaxRefusalSize];
-        var size = StreamPacket.WriteFrame(packet, Header, MessageKind.StreamReset, new StreamKey(number, IsLocallyOpened: true), ending: StreamEnd.OpenAbandoned);
+        var size = StreamPacket.WriteFrame(
+            packet, Header, MessageKind.StreamReset, new StreamKey(number, IsLocallyOpened: true), ending: StreamEnd.OpenAbandoned);
         if (!connection.TrySend(packet[..size]))
         {
             connection.Close(new IOException("A stream reset could not be queued, because the peer is not reading from the connection."));

@@ -12,7 +12,10 @@ namespace Gossip;
 /// await using var stream = await other.Streams.OpenAsync(node.Id, 130);
 /// </code>
 /// </example>
-[SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the node has stopped.")]
+[SuppressMessage(
+    "Reliability",
+    "CA1001",
+    Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the node has stopped.")]
 public sealed partial class GossipStreams
 {
     private readonly AsyncLocal<GossipStream?> _currentStream = new(); // the stream whose handler is running in the current async flow
@@ -102,12 +105,14 @@ public sealed partial class GossipStreams
             Timeout = options.Timeout,
         };
         var result = await _messages.Outbound.RunAsync(message, OpenAsync, cancellationToken).ConfigureAwait(false);
-        return result.Stream ?? throw new InvalidOperationException("An outbound middleware returned no stream for a request to open one. Return the result of next.");
+        return result.Stream
+            ?? throw new InvalidOperationException("An outbound middleware returned no stream for a request to open one. Return the result of next.");
 
         async ValueTask<OutboundResult> OpenAsync(OutboundMessage message, CancellationToken token) => new(await OpenCoreAsync(
             message.Target.SingleNodeId is { IsNone: false } node
                 ? node
-                : throw new InvalidOperationException("An outbound middleware changed the target of a stream to something other than a single node. Use Target.Node(id)."),
+                : throw new InvalidOperationException(
+                    "An outbound middleware changed the target of a stream to something other than a single node. Use Target.Node(id)."),
             MessageTypeNumber.Checked(message.Type),
             options with { Headers = message.Headers, Timeout = message.Timeout },
             token).ConfigureAwait(false));

@@ -8,7 +8,8 @@ namespace Gossip.Messaging;
 /// Multiplexes the streams on one connection between two nodes. It passes each received frame to its stream. The streams take turns sending while the
 /// connection's send queue has room.
 /// </summary>
-internal sealed class StreamLink(ITransportConnection connection, NodeInstance self, NodeInstance peer, int window, IMessagingHost host, StreamCounters counters)
+internal sealed class StreamLink(
+    ITransportConnection connection, NodeInstance self, NodeInstance peer, int window, IMessagingHost host, StreamCounters counters)
 {
     private readonly Dictionary<StreamKey, GossipStream> _streams = [];
     private readonly StreamSchedule<GossipStream> _schedule = new();

@@ -22,7 +22,8 @@ internal sealed class StreamOpener(IMessagingHost host, CancellationToken stoppe
         var header = host.Header() with { Kind = PacketKind.Stream };
         var pending = new PendingOpen(target, parameters, slot)
         {
-            Packet = StreamPacket.WriteOpen(header, new DeliveryAddress(target, number), parameters.Type, window, (int)parameters.Compression, parameters.Headers),
+            Packet = StreamPacket.WriteOpen(
+                header, new DeliveryAddress(target, number), parameters.Type, window, (int)parameters.Compression, parameters.Headers),
         };
         _pending[number] = pending;
         try

@@ -3,7 +3,8 @@ using System.IO.Pipelines;
 namespace Gossip.Messaging;
 
 /// <summary>The parameters that a stream was opened with, and the options of its pipes.</summary>
-internal sealed record StreamParameters(int Type, IReadOnlyDictionary<string, string> Headers, StreamCompression Compression, PipeOptions InputPipe, PipeOptions OutputPipe);
+internal sealed record StreamParameters(
+    int Type, IReadOnlyDictionary<string, string> Headers, StreamCompression Compression, PipeOptions InputPipe, PipeOptions OutputPipe);
 
 /// <summary>
 /// A stream's slot in the <see cref="StreamQuota"/>. The slot is freed when all holders have released it: the stream, and its handler if there is

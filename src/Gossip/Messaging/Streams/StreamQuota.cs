@@ -40,7 +40,9 @@ internal sealed class StreamQuota(int limit, int limitPerPeer)
             var peerStreams = _peers.GetValueOrDefault(peer);
             if (_count >= limit || peerStreams >= limitPerPeer)
             {
-                return _count >= limit ? $"StreamingOptions.{nameof(StreamingOptions.MaxStreams)} allows {limit} open streams" : $"StreamingOptions.{nameof(StreamingOptions.MaxStreamsPerPeer)} allows {limitPerPeer} open streams with one node";
+                return _count >= limit
+                    ? $"StreamingOptions.{nameof(StreamingOptions.MaxStreams)} allows {limit} open streams"
+                    : $"StreamingOptions.{nameof(StreamingOptions.MaxStreamsPerPeer)} allows {limitPerPeer} open streams with one node";
             }
 
             _peers[peer] = peerStreams + 1;

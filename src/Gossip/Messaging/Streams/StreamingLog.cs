@@ -11,9 +11,13 @@ internal static partial class StreamingLog
     [LoggerMessage(421, LogLevel.Debug, "A malformed {Kind} from {Sender} was dropped.")]
     public static partial void MalformedStreamFrame(this ILogger logger, MessageKind kind, NodeInstance sender);
 
-    [LoggerMessage(422, LogLevel.Warning, "A stream with {Peer} was aborted, because a frame was lost or the peer violated the protocol: {Problem}. Open a new stream.")]
+    [LoggerMessage(
+        422, LogLevel.Warning, "A stream with {Peer} was aborted, because a frame was lost or the peer violated the protocol: {Problem}. Open a new stream.")]
     public static partial void StreamViolation(this ILogger logger, NodeInstance peer, string problem);
 
-    [LoggerMessage(423, LogLevel.Information, "The node stopped while {Streams} streams were open, and aborted them. To allow more time, raise GossipOptions.StopTimeout.")]
+    [LoggerMessage(
+        423,
+        LogLevel.Information,
+        "The node stopped while {Streams} streams were open, and aborted them. To allow more time, raise GossipOptions.StopTimeout.")]
     public static partial void StreamDrainTimedOut(this ILogger logger, int streams);
 }

@@ -24,7 +24,8 @@ public sealed class TagExpressionException : GossipException
     }
 
     internal TagExpressionException(string expression, int position, string found)
-        : base($"'{expression}' is not a tag expression: at position {position}, the parser found {found}. Write tags joined by & (both), | (either) and ! (not), as in: web & !canary | admin.") =>
+        : base($"'{expression}' is not a tag expression: at position {position}, the parser found {found}. "
+            + "Write tags joined by & (both), | (either) and ! (not), as in: web & !canary | admin.") =>
         Position = position;
 
     /// <summary>The position of the error, as the number of characters before it.</summary>

@@ -18,7 +18,8 @@ internal ref struct TagExpressionParser
     {
         if (text.Length > TagExpression.MaxLength)
         {
-            throw new TagExpressionException($"The tag expression has {text.Length} characters, but at most {TagExpression.MaxLength} are allowed. Shorten it.");
+            throw new TagExpressionException(
+                $"The tag expression has {text.Length} characters, but at most {TagExpression.MaxLength} are allowed. Shorten it.");
         }
 
         var parser = new TagExpressionParser(text);

@@ -103,14 +103,16 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
         return
         [
             .. wanted.Select(static interest => new InterestChange(interest, IsWithdrawn: false)),
-            .. proxy.Subscriptions.Keys.Where(interest => !wanted.Contains(interest)).Select(static interest => new InterestChange(interest, IsWithdrawn: true)),
+            .. proxy.Subscriptions.Keys.Where(interest => !wanted.Contains(interest))
+                .Select(static interest => new InterestChange(interest, IsWithdrawn: true)),
         ];
     }
 
     /// <summary>Selects the changes that this member has not applied yet, keeping only the last change to each subscription.</summary>
-    private static List<InterestChange> SelectUnapplied(Proxy proxy, ulong version, InterestChange[] changes) => version - proxy.Version <= (ulong)changes.Length
-        ? [.. changes.TakeLast((int)(version - proxy.Version)).Reverse().DistinctBy(static change => change.Interest)]
-        : throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
+    private static List<InterestChange> SelectUnapplied(Proxy proxy, ulong version, InterestChange[] changes) =>
+        version - proxy.Version <= (ulong)changes.Length
+            ? [.. changes.TakeLast((int)(version - proxy.Version)).Reverse().DistinctBy(static change => change.Interest)]
+            : throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
 
     /// <summary>Applies changes to a client's subscriptions, either all of them or none. Additions come first, because only they can fail.</summary>
     private void ApplyChanges(Proxy proxy, List<InterestChange> changes)
@@ -128,7 +130,8 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
         catch (SubscriptionLimitException e)
         {
             added.ForEach(subscription => local.Remove(subscription));
-            throw new AnswerException(Answer.Refused($"the subscription limit covers the member's own subscriptions and those of all its clients. {e.Message}"));
+            throw new AnswerException(
+                Answer.Refused($"the subscription limit covers the member's own subscriptions and those of all its clients. {e.Message}"));
         }
 
         foreach (var (interest, _) in changes.Where(static change => change.IsWithdrawn))
@@ -170,7 +173,9 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
                 await Task.Delay(ExpiryCheckPeriod, host.TimeProvider, stopped).ConfigureAwait(false);
                 lock (_gate)
                 {
-                    foreach (var (client, proxy) in _proxies.Where(pair => !IsConnected(pair.Key) || host.TimeProvider.GetElapsedTime(pair.Value.RenewedAt) > Lease).ToArray())
+                    foreach (var (client, proxy) in _proxies
+                        .Where(pair => !IsConnected(pair.Key) || host.TimeProvider.GetElapsedTime(pair.Value.RenewedAt) > Lease)
+                        .ToArray())
                     {
                         proxy.RemoveSubscriptions(local);
                         _proxies.Remove(client);
@@ -206,7 +211,8 @@ internal sealed class ClientProxies(IMessagingHost host, MessageSender sender, L
 
         public Dictionary<Interest, TopicSubscription> Subscriptions { get; } = [];
 
-        public ForwardingConsumer ConsumerOf(in Interest interest) => interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
+        public ForwardingConsumer ConsumerOf(in Interest interest) =>
+            interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
 
         public void RemoveSubscriptions(LocalSubscriptions local)
         {
@@ -235,17 +241,20 @@ internal sealed class ForwardingConsumer(MessageSender sender, NodeInstance clie
             return default; // the client published it, and has passed it to its own subscriptions
         }
 
-        var publication = new Publication(context.Topic!, context.Type, context.Payload, GroupsOnly: group is not null, group is null ? [] : [new GroupRecipient(group, client.Id)])
+        var publication = new Publication(
+            context.Topic!, context.Type, context.Payload, GroupsOnly: group is not null, group is null ? [] : [new GroupRecipient(group, client.Id)])
         {
             Origin = context.Sender,
         };
         var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true };
-        var result = await sender.SendAsync(Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
+        var result = await sender.SendAsync(
+            Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
         return result.Targets[0] switch
         {
             { Succeeded: true } => default,
             { Outcome: SendOutcome.Unreachable } => throw new AnswerException(Answer.Refused($"client {client} cannot be reached")),
-            { Outcome: SendOutcome.TimedOut or SendOutcome.Left } uncertain => throw new AnswerException(new Answer(SendOutcome.Failed, $"client {client}: {uncertain.Error}")),
+            { Outcome: SendOutcome.TimedOut or SendOutcome.Left } uncertain =>
+                throw new AnswerException(new Answer(SendOutcome.Failed, $"client {client}: {uncertain.Error}")),
             var answered => throw new AnswerException(new Answer(answered.Outcome, answered.Error)),
         };
     }

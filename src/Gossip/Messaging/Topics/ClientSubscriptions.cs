@@ -147,7 +147,9 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         {
             while (TryBeginIteration(out var proxy, out var changed))
             {
-                var pause = proxy is { } member && await SendAsync(member).ConfigureAwait(false) ? RenewPeriod : RetrySchedule.AfterFailure(1 + Volatile.Read(ref _failedRounds));
+                var pause = proxy is { } member && await SendAsync(member).ConfigureAwait(false)
+                    ? RenewPeriod
+                    : RetrySchedule.AfterFailure(1 + Volatile.Read(ref _failedRounds));
                 var delay = Task.Delay(pause, host.TimeProvider, stopped);
                 await (await Task.WhenAny(changed, delay).ConfigureAwait(false)).ConfigureAwait(false);
             }
@@ -192,7 +194,9 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
 
     private NodeInstance ChooseProxy()
     {
-        var candidates = host.View.Members.Where(member => member is { IsLocal: false, State: MemberState.Alive } && !_failedProxies.Contains(member.Id)).ToArray();
+        var candidates = host.View.Members
+            .Where(member => member is { IsLocal: false, State: MemberState.Alive } && !_failedProxies.Contains(member.Id))
+            .ToArray();
         if (candidates.Length == 0)
         {
             _failedRounds += _failedProxies.Count > 0 ? 1 : 0;
@@ -207,7 +211,9 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
     private async Task<bool> SendAsync(NodeInstance proxy)
     {
         var version = Version;
-        var changes = _sentVersion is { } sent && !_isWithdrawing && InterestAnnouncer.SupportsIncrementalChanges(host.View, proxy) ? local.EncodeChangesSince(sent) : null;
+        var changes = _sentVersion is { } sent && !_isWithdrawing && InterestAnnouncer.SupportsIncrementalChanges(host.View, proxy)
+            ? local.EncodeChangesSince(sent)
+            : null;
         var payload = MessagePayload.FromBytes(changes ?? (_isWithdrawing ? InterestFormat.EncodeVersion(version) : local.Encoded));
         var type = changes is null ? TopicMessage.ClientInterests : TopicMessage.ClientInterestChanges;
         var (target, answer) = await sender.RequestAsync(proxy.Id, type, payload, Options, stopped).ConfigureAwait(false);
@@ -241,5 +247,6 @@ internal sealed class ClientSubscriptions(IMessagingHost host, MessageSender sen
         }
     }
 
-    private bool IsPresent(NodeInstance member) => host.View.Find(member.Id) is { State: MemberState.Alive or MemberState.Suspect } known && known.Instance == member;
+    private bool IsPresent(NodeInstance member) =>
+        host.View.Find(member.Id) is { State: MemberState.Alive or MemberState.Suspect } known && known.Instance == member;
 }

@@ -47,7 +47,8 @@ public sealed class GossipTopics
         _announcer = new InterestAnnouncer(_host, parts.Sender, _local, _stopped);
         _clientSubscriptions = new ClientSubscriptions(_host, parts.Sender, _local, _stopped);
         var proxies = new ClientProxies(_host, parts.Sender, _local, _announcer, _stopped);
-        var delivery = new TopicDelivery(_host, _local, _types, parts.Pipeline, messages.Counters, Counters, sender => _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
+        var delivery = new TopicDelivery(_host, _local, _types, parts.Pipeline, messages.Counters, Counters, sender =>
+            _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
         _localPublications = new LocalPublications(_host, delivery, _options, _stopped);
         _publisher = new TopicPublisher(_host, parts.Sender, _local, _localPublications, _tracker, _types, Counters);
         messages.AddHandler(TopicMessage.Interests, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnInterests(context)));
@@ -104,7 +105,10 @@ public sealed class GossipTopics
     /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     public async Task<IAsyncDisposable> SubscribeAsync(
-        string pattern, Func<MessageContext, CancellationToken, ValueTask> handler, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
+        string pattern,
+        Func<MessageContext, CancellationToken, ValueTask> handler,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(handler);
         return await AddAsync(pattern, new HandlingConsumer(handler), SubscribeOptions.Checked(options), cancellationToken).ConfigureAwait(false);
@@ -118,7 +122,10 @@ public sealed class GossipTopics
     /// <typeparam name="T">The type. It must be registered with <see cref="MessageTypeRegistry"/>.</typeparam>
     /// <exception cref="MessageTypeException">The type is not registered.</exception>
     public Task<IAsyncDisposable> SubscribeAsync<T>(
-        string pattern, Func<T, MessageContext, CancellationToken, ValueTask> handler, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
+        string pattern,
+        Func<T, MessageContext, CancellationToken, ValueTask> handler,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(handler);
         var type = _types.NumberOf<T>();
@@ -126,7 +133,9 @@ public sealed class GossipTopics
             pattern,
             (context, token) => context.Type == type
                 ? handler(context.Read<T>(), context, token)
-                : throw new PayloadException($"The publication to '{UntrustedText.Clean(context.Topic)}' is of message type {context.Type}, but the subscription is for {typeof(T)}, which is type {type}."),
+                : throw new PayloadException(
+                    $"The publication to '{UntrustedText.Clean(context.Topic)}' is of message type {context.Type}, but the subscription is for {typeof(T)}, "
+                    + $"which is type {type}."),
             options,
             cancellationToken);
     }
@@ -223,19 +232,22 @@ public sealed class GossipTopics
     /// <summary>Stops delivering this node's own publications to its local subscriptions.</summary>
     internal void Close() => _localPublications.Close();
 
-    private ValueTask<PublishResult> PublishUnmeasuredAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) => _outbound.IsEmpty
+    private ValueTask<PublishResult> PublishUnmeasuredAsync(
+        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) => _outbound.IsEmpty
         ? PublishCoreAsync(topic, type, payload, options, cancellationToken)
         : PublishWithMiddlewareAsync(topic, type, payload, options, cancellationToken);
 
     private ValueTask<PublishResult> PublishMeasuredAsync(
         MessagingInstruments instruments, string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        return instruments.MeasureAsync(() => PublishUnmeasuredAsync(topic, type, payload, options, cancellationToken), ErrorOf, "publish", type, payload.Size, topic);
+        return instruments.MeasureAsync(
+            () => PublishUnmeasuredAsync(topic, type, payload, options, cancellationToken), ErrorOf, "publish", type, payload.Size, topic);
 
         static string? ErrorOf(PublishResult result) => result.Succeeded ? null : result.Targets.First(static target => !target.Succeeded).Outcome.ToString();
     }
 
-    private async ValueTask<PublishResult> PublishWithMiddlewareAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private async ValueTask<PublishResult> PublishWithMiddlewareAsync(
+        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var message = new OutboundMessage
         {
@@ -249,7 +261,9 @@ public sealed class GossipTopics
             Timeout = options.Timeout,
         };
         var result = await _outbound.RunAsync(message, SendAsync, cancellationToken).ConfigureAwait(false);
-        return result.Published ?? throw new InvalidOperationException("An outbound middleware returned no PublishResult for a publication. Return the result of next, or an OutboundResult with a PublishResult.");
+        return result.Published
+            ?? throw new InvalidOperationException(
+                "An outbound middleware returned no PublishResult for a publication. Return the result of next, or an OutboundResult with a PublishResult.");
 
         async ValueTask<OutboundResult> SendAsync(OutboundMessage message, CancellationToken token)
         {
@@ -264,12 +278,14 @@ public sealed class GossipTopics
         }
     }
 
-    private ValueTask<PublishResult> PublishCoreAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
+    private ValueTask<PublishResult> PublishCoreAsync(
+        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
         _host.Hooks.Wants<TopicPublished>()
             ? PublishAndReportAsync(topic, type, payload, options, cancellationToken)
             : _publisher.PublishAsync(topic, type, payload, options, cancellationToken);
 
-    private async ValueTask<PublishResult> PublishAndReportAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private async ValueTask<PublishResult> PublishAndReportAsync(
+        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var result = await _publisher.PublishAsync(topic, type, payload, options, cancellationToken).ConfigureAwait(false);
         _host.Hooks.Publish(new TopicPublished(topic, type, payload.Size, result));
@@ -309,13 +325,16 @@ public sealed class GossipTopics
     }
 
     private Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken) =>
-        _host.SpreadsFacts ? _announcer.AnnounceAsync(version, timeout, cancellationToken) : _clientSubscriptions.AnnounceAsync(version, timeout, cancellationToken);
+        _host.SpreadsFacts
+            ? _announcer.AnnounceAsync(version, timeout, cancellationToken)
+            : _clientSubscriptions.AnnounceAsync(version, timeout, cancellationToken);
 
     /// <summary>
     /// Announces the version of the subscriptions by gossip. Does nothing on a client: members do not receive a client's gossip, so the member that
     /// subscribes on its behalf makes the announcement.
     /// </summary>
-    private Task GossipVersionAsync(CancellationToken cancellationToken) => _host.SpreadsFacts ? _announcer.GossipVersionAsync(cancellationToken) : Task.CompletedTask;
+    private Task GossipVersionAsync(CancellationToken cancellationToken) =>
+        _host.SpreadsFacts ? _announcer.GossipVersionAsync(cancellationToken) : Task.CompletedTask;
 
     private async ValueTask WithdrawAsync(TopicSubscription subscription, TimeSpan timeout)
     {
@@ -353,4 +372,11 @@ public sealed class GossipTopics
 
 /// <summary>The parts of messaging that topics need.</summary>
 internal sealed record TopicParts(
-    IMessagingHost Host, MessageTypeRegistry Types, MessagingOptions Options, InboundPipeline Pipeline, OutboundPipeline Outbound, MessageSender Sender, Action ThrowIfStopping, CancellationToken Stopped);
+    IMessagingHost Host,
+    MessageTypeRegistry Types,
+    MessagingOptions Options,
+    InboundPipeline Pipeline,
+    OutboundPipeline Outbound,
+    MessageSender Sender,
+    Action ThrowIfStopping,
+    CancellationToken Stopped);

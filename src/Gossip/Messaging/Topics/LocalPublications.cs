@@ -16,7 +16,8 @@ internal sealed class LocalPublications
     private readonly HandlerEntry _placeholderEntry = new(static (_, _) => default, HandlerOptions.Validate(null));
 
     private readonly CancellationToken _stopped;
-    private readonly ConcurrentDictionary<MessageContext, (Publication Publication, TaskCompletionSource<Answer> Done)> _waiting = new(ReferenceEqualityComparer.Instance);
+    private readonly ConcurrentDictionary<MessageContext, (Publication Publication, TaskCompletionSource<Answer> Done)> _waiting =
+        new(ReferenceEqualityComparer.Instance);
 
     public LocalPublications(IMessagingHost host, TopicDelivery delivery, MessagingOptions options, CancellationToken stopped)
     {
@@ -36,7 +37,8 @@ internal sealed class LocalPublications
         var done = new TaskCompletionSource<Answer>(TaskCreationOptions.RunContinuationsAsynchronously);
         _waiting[message] = (publication, done);
         var mode = message.Delivery == Delivery.Reliable ? MessageMode.Reliable : MessageMode.BestEffort;
-        if (!_dispatcher.TryEnqueue(new InboundMessage(_placeholderEntry, message, mode, timeout, _host.TimeProvider.GetTimestamp(), answers: null, cancellation: null)))
+        if (!_dispatcher.TryEnqueue(
+            new InboundMessage(_placeholderEntry, message, mode, timeout, _host.TimeProvider.GetTimestamp(), answers: null, cancellation: null)))
         {
             _waiting.TryRemove(message, out _);
             return Answer.Refused(_dispatcher.GetRefusalReason(_placeholderEntry, message.Size) ?? Refusal.Overloaded);

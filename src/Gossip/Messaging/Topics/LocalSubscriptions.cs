@@ -52,7 +52,8 @@ internal sealed class LocalSubscriptions
         {
             lock (_gate)
             {
-                return [.. _all.Where(static subscription => subscription.Consumer.QueuedCount is not null).Select(static subscription => (subscription.Interest.Pattern, subscription.Consumer.QueuedCount.GetValueOrDefault()))];
+                return [.. _all.Where(static subscription => subscription.Consumer.QueuedCount is not null)
+                    .Select(static subscription => (subscription.Interest.Pattern, subscription.Consumer.QueuedCount.GetValueOrDefault()))];
             }
         }
     }
@@ -138,7 +139,9 @@ internal sealed class LocalSubscriptions
 
         if (!publication.GroupsOnly)
         {
-            foreach (var subscription in found.FindAll(static subscription => subscription.Interest.Group is null).DistinctBy(static subscription => subscription.Consumer))
+            foreach (var subscription in found
+                .FindAll(static subscription => subscription.Interest.Group is null)
+                .DistinctBy(static subscription => subscription.Consumer))
             {
                 if (subscription.Consumer.TryReserve(size))
                 {

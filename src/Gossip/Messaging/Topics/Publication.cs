@@ -7,8 +7,8 @@ namespace Gossip.Messaging;
 internal readonly record struct GroupRecipient(string Group, NodeId Node);
 
 /// <summary>
-/// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="GroupRecipients"/>). Each recipient picks its
-/// own groups from that list, so the same bytes can be sent to all recipients.
+/// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="GroupRecipients"/>). Each recipient picks
+/// its own groups from that list, so the same bytes can be sent to all recipients.
 /// </summary>
 internal readonly record struct Publication(string Topic, int Type, MessagePayload Payload, bool GroupsOnly, IReadOnlyList<GroupRecipient> GroupRecipients)
 {
@@ -113,7 +113,10 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
             }
         }
 
-        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients) { Origin = new NodeInstance(origin, originGeneration) };
+        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients)
+        {
+            Origin = new NodeInstance(origin, originGeneration),
+        };
         return !reader.Malformed
             && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
             && codec is > 0 and <= MessageTypeRegistry.MaxCodec

@@ -6,7 +6,8 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class PublicationPlan
 {
-    private PublicationPlan(SortedSet<NodeInstance> ungroupedNodes, List<(string, Queue<NodeInstance>)> groups) => (UngroupedNodes, Groups) = (ungroupedNodes, groups);
+    private PublicationPlan(SortedSet<NodeInstance> ungroupedNodes, List<(string, Queue<NodeInstance>)> groups) =>
+        (UngroupedNodes, Groups) = (ungroupedNodes, groups);
 
     /// <summary>The nodes with a matching subscription that has no queue group.</summary>
     public IReadOnlyCollection<NodeInstance> UngroupedNodes { get; }
@@ -44,7 +45,8 @@ internal sealed class PublicationPlan
             }
         }
 
-        return new PublicationPlan(ungroupedNodes, [.. groups.Select(group => (group.Key, OrderCandidates(group.Value, stateOf, nextRoundRobinIndex(group.Key))))]);
+        return new PublicationPlan(
+            ungroupedNodes, [.. groups.Select(group => (group.Key, OrderCandidates(group.Value, stateOf, nextRoundRobinIndex(group.Key))))]);
     }
 
     private static Comparer<NodeInstance> ById { get; } = Comparer<NodeInstance>.Create(static (a, b) =>

@@ -23,7 +23,8 @@ internal sealed class PublicationProgress(PublicationPlan plan)
     private bool _isFirstRoundDone;
 
     /// <summary>The outcomes so far.</summary>
-    public PublishResult Result => new([.. _ungroupedResults.Values, .. _groups.Where(static group => group.Result is not null).Select(static group => group.Result!.Value)]);
+    public PublishResult Result =>
+        new([.. _ungroupedResults.Values, .. _groups.Where(static group => group.Result is not null).Select(static group => group.Result!.Value)]);
 
     /// <summary>The number of times that a queue group failed over to its next node.</summary>
     public int Failovers { get; private set; }
@@ -60,7 +61,8 @@ internal sealed class PublicationProgress(PublicationPlan plan)
         _isFirstRoundDone = true;
         PublicationMessage[] all =
         [
-            new PublicationMessage([.. plan.UngroupedNodes.Where(node => !chosenNodes.ContainsKey(node.Id))], GroupsOnly: false, groupRecipients, CanFailOver: false),
+            new PublicationMessage(
+                [.. plan.UngroupedNodes.Where(node => !chosenNodes.ContainsKey(node.Id))], GroupsOnly: false, groupRecipients, CanFailOver: false),
             new PublicationMessage([.. chosenNodes.Values], GroupsOnly: false, groupRecipients, CanFailOver: true),
         ];
         return [.. all.Where(static message => !message.Nodes.IsEmpty)];
@@ -119,7 +121,12 @@ internal sealed class PublicationProgress(PublicationPlan plan)
         List<PublicationMessage> messages = [];
         foreach (var chosen in chosenNodes.Values)
         {
-            messages.Add(new PublicationMessage([chosen], GroupsOnly: !_resendUngrouped.Remove(chosen), groupRecipients.FindAll(recipient => recipient.Node == chosen.Id), CanFailOver: true));
+            messages.Add(
+                new PublicationMessage(
+                    [chosen],
+                    GroupsOnly: !_resendUngrouped.Remove(chosen),
+                    groupRecipients.FindAll(recipient => recipient.Node == chosen.Id),
+                    CanFailOver: true));
         }
 
         messages.AddRange(_resendUngrouped.Select(static node => new PublicationMessage([node], GroupsOnly: false, [], CanFailOver: false)));

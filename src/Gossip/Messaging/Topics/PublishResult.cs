@@ -34,7 +34,8 @@ public sealed class PublishResult
 
     /// <summary>Formats the outcome at each subscriber, for display and logging.</summary>
     /// <returns>The text, in the same format as <see cref="SendResult.ToString"/>.</returns>
-    public override string ToString() => IsEmpty ? "no subscriber" : string.Join(", ", Targets.Select(static target => SendResult.Describe(target.Target, target.Outcome, target.Error)));
+    public override string ToString() =>
+        IsEmpty ? "no subscriber" : string.Join(", ", Targets.Select(static target => SendResult.Describe(target.Target, target.Outcome, target.Error)));
 
     internal static PublishResult Empty { get; } = new([]);
 }

@@ -32,17 +32,21 @@ public sealed record SubscribeOptions
         options ??= Default;
         if (options.Timeout <= TimeSpan.Zero || options.Timeout > MessageLimits.MaxTimeout)
         {
-            throw new ArgumentOutOfRangeException(nameof(options), options.Timeout, $"{nameof(Timeout)} must be more than zero and at most {MessageLimits.MaxTimeout}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(options), options.Timeout, $"{nameof(Timeout)} must be more than zero and at most {MessageLimits.MaxTimeout}.");
         }
 
         if (options.InboxCapacity is < 1 or > TopicLimits.MaxInboxCapacity)
         {
-            throw new ArgumentOutOfRangeException(nameof(options), options.InboxCapacity, $"{nameof(InboxCapacity)} must be at least 1 and at most {TopicLimits.MaxInboxCapacity}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(options), options.InboxCapacity, $"{nameof(InboxCapacity)} must be at least 1 and at most {TopicLimits.MaxInboxCapacity}.");
         }
 
         if (options.QueueGroup is { } group && !IsValidGroupName(group))
         {
-            throw new ArgumentException($"A queue group must have 1 to {TopicLimits.MaxGroupBytes} bytes of valid UTF-8. Replace '{MessageLimits.Truncate(group, TopicLimits.MaxGroupBytes)}' with a valid name, or use null for no group.", nameof(options));
+            throw new ArgumentException(
+                $"A queue group must have 1 to {TopicLimits.MaxGroupBytes} bytes of valid UTF-8. "
+                + $"Replace '{MessageLimits.Truncate(group, TopicLimits.MaxGroupBytes)}' with a valid name, or use null for no group.", nameof(options));
         }
 
         return options;

@@ -4,7 +4,13 @@ namespace Gossip.Messaging;
 
 /// <summary>Delivers a publication to the subscriptions of this node, independently of each other, and combines their outcomes.</summary>
 internal sealed class TopicDelivery(
-    IMessagingHost host, LocalSubscriptions local, MessageTypeRegistry types, InboundPipeline pipeline, MessagingCounters messagingCounters, TopicCounters counters, Func<NodeInstance, bool> isAcceptedSender)
+    IMessagingHost host,
+    LocalSubscriptions local,
+    MessageTypeRegistry types,
+    InboundPipeline pipeline,
+    MessagingCounters messagingCounters,
+    TopicCounters counters,
+    Func<NodeInstance, bool> isAcceptedSender)
 {
     /// <summary>Handles a publication received from another node.</summary>
     public async ValueTask<MessagePayload> OnMessageAsync(MessageContext message, CancellationToken cancellationToken)
@@ -42,7 +48,9 @@ internal sealed class TopicDelivery(
 
         if (chosen.Count == 0)
         {
-            return fullCount > 0 ? Answer.Refused(TopicInbox.FullReason) : new Answer(SendOutcome.NoHandler, $"this node has no subscription to '{publication.Topic}'");
+            return fullCount > 0
+                ? Answer.Refused(TopicInbox.FullReason)
+                : new Answer(SendOutcome.NoHandler, $"this node has no subscription to '{publication.Topic}'");
         }
 
         var context = new MessageContext(types)
@@ -63,7 +71,9 @@ internal sealed class TopicDelivery(
         }
 
         // Each handler runs as a separate thread pool task, so a blocking handler does not delay the others.
-        var answers = await Task.WhenAll(chosen.Select(subscription => Task.Run(() => HandleAsync(subscription, context, cancellationToken).AsTask(), CancellationToken.None))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(
+            chosen.Select(subscription =>
+                Task.Run(() => HandleAsync(subscription, context, cancellationToken).AsTask(), CancellationToken.None))).ConfigureAwait(false);
         return CombineAnswers(answers, fullCount);
     }
 
@@ -81,7 +91,10 @@ internal sealed class TopicDelivery(
         }
 
         var firstError = Array.Find(answers, static answer => answer.Outcome != SendOutcome.Handled).Error ?? TopicInbox.FullReason;
-        return new Answer(SendOutcome.Failed, MessageLimits.Truncate($"{answers.Length - handled + fullCount} of {answers.Length + fullCount} subscriptions: {firstError}", MessageLimits.MaxErrorBytes));
+        return new Answer(
+            SendOutcome.Failed,
+            MessageLimits.Truncate(
+                $"{answers.Length - handled + fullCount} of {answers.Length + fullCount} subscriptions: {firstError}", MessageLimits.MaxErrorBytes));
     }
 
     private async ValueTask<Answer> HandleAsync(TopicSubscription subscription, MessageContext context, CancellationToken cancellationToken)
@@ -102,7 +115,8 @@ internal sealed class TopicDelivery(
         var hasReservedSlot = true;
         try
         {
-            await host.Hooks.RunAsync(host.TimeProvider, context, () => pipeline.RunAsync(InvokeConsumerAsync, context, cancellationToken)).ConfigureAwait(false);
+            await host.Hooks.RunAsync(host.TimeProvider, context, () => pipeline.RunAsync(InvokeConsumerAsync, context, cancellationToken))
+                .ConfigureAwait(false);
             counters.CountDelivered();
             return new Answer(SendOutcome.Handled);
         }

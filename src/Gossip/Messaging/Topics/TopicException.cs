@@ -26,7 +26,8 @@ public sealed class TopicException : GossipException
     }
 
     internal TopicException(string text, int position, string problem, bool isPattern)
-        : base($"Not a valid {(isPattern ? "topic pattern" : "topic")}: '{MessageLimits.Truncate(text, TopicLimits.MaxTopicBytes)}' has {problem} at position {position}. Write levels separated by dots, as in orders.eu.created"
+        : base($"Not a valid {(isPattern ? "topic pattern" : "topic")}: '{MessageLimits.Truncate(text, TopicLimits.MaxTopicBytes)}' has {problem} at position "
+            + $"{position}. Write levels separated by dots, as in orders.eu.created"
             + (isPattern ? ", with * for any one level and > for one or more levels at the end, as in orders.*.created or orders.>." : ".")) =>
         Position = position;
 

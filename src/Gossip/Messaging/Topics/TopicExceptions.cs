@@ -17,7 +17,8 @@ public sealed class SubscriptionLimitException : GossipException
 public sealed class SubscribeException : GossipException
 {
     internal SubscribeException(string pattern, TimeSpan timeout, ImmutableArray<NodeInstance> unanswered)
-        : base($"The subscription to '{pattern}' was withdrawn, because {unanswered.Length} of the members did not answer within {timeout}: {string.Join(", ", unanswered)}. Subscribe again. If these members are slow, raise SubscribeOptions.Timeout.") =>
+        : base($"The subscription to '{pattern}' was withdrawn, because {unanswered.Length} of the members did not answer within {timeout}: "
+            + $"{string.Join(", ", unanswered)}. Subscribe again. If these members are slow, raise SubscribeOptions.Timeout.") =>
         Unanswered = unanswered;
 
     /// <summary>Creates the exception for a client when no member agreed to subscribe on its behalf.</summary>

@@ -11,7 +11,8 @@ namespace Gossip;
 /// </summary>
 public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposable
 {
-    internal const string FullReason = "the inbox of the subscription is full: see SubscribeOptions.InboxCapacity and MessagingOptions.HandlerBytes on the subscriber";
+    internal const string FullReason =
+        "the inbox of the subscription is full: see SubscribeOptions.InboxCapacity and MessagingOptions.HandlerBytes on the subscriber";
 
     private readonly Consumer _consumer;
     private readonly CancellationTokenRegistration _stopRegistration;

@@ -8,7 +8,13 @@ namespace Gossip.Messaging;
 /// definitely did not handle the publication, the group's next node is tried, until the timeout expires.
 /// </summary>
 internal sealed class TopicPublisher(
-    IMessagingHost host, MessageSender sender, LocalSubscriptions local, LocalPublications localPublications, InterestTracker tracker, MessageTypeRegistry types, TopicCounters counters)
+    IMessagingHost host,
+    MessageSender sender,
+    LocalSubscriptions local,
+    LocalPublications localPublications,
+    InterestTracker tracker,
+    MessageTypeRegistry types,
+    TopicCounters counters)
 {
     private long _lastLocalMessageId;
 
@@ -63,7 +69,8 @@ internal sealed class TopicPublisher(
             : member.State;
     }
 
-    private List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> StartSends(Publication publication, IReadOnlyList<PublicationMessage> messages, SendOptions options, CancellationToken cancellationToken)
+    private List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> StartSends(
+        Publication publication, IReadOnlyList<PublicationMessage> messages, SendOptions options, CancellationToken cancellationToken)
     {
         List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> running = [];
         (PublicationMessage Message, MessagePayload Payload)? last = null;
@@ -75,7 +82,9 @@ internal sealed class TopicPublisher(
             MessagePayload? payload = null;
             if (message.Nodes.Any(node => node != host.Self))
             {
-                payload = last is { } before && before.Message.GroupRecipients == message.GroupRecipients && before.Message.GroupsOnly == message.GroupsOnly ? before.Payload : MessagePayload.FromBytes(content.Encode());
+                payload = last is { } before && before.Message.GroupRecipients == message.GroupRecipients && before.Message.GroupsOnly == message.GroupsOnly
+                    ? before.Payload
+                    : MessagePayload.FromBytes(content.Encode());
                 MessageLimits.CheckPayload(payload.Value);
                 last = (message, payload.Value);
             }
@@ -100,7 +109,8 @@ internal sealed class TopicPublisher(
         if (payload is { } bytes)
         {
             var others = message.Nodes.Where(node => node != self).ToArray();
-            var sent = await sender.SendAsync(Target.Nodes(others.Select(static node => node.Id)), TopicMessage.Publication, bytes, options, cancellationToken).ConfigureAwait(false);
+            var sent = await sender.SendAsync(Target.Nodes(others.Select(static node => node.Id)), TopicMessage.Publication, bytes, options, cancellationToken)
+                .ConfigureAwait(false);
             var byId = sent.Targets.ToDictionary(static result => result.Target.Id);
             results.AddRange(others.Select(node => (node, byId[node.Id])));
         }

@@ -45,7 +45,8 @@ internal sealed class AddressPlan : IDisposable
     public IReadOnlyList<string> Seeds { get; }
 
     /// <summary>Opens the sockets.</summary>
-    public static async Task<AddressPlan> OpenAsync(GossipOptions options, SeedResolver resolver, NetworkGate gate, TlsLinks? tls, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task<AddressPlan> OpenAsync(
+        GossipOptions options, SeedResolver resolver, NetworkGate gate, TlsLinks? tls, TimeProvider time, CancellationToken cancellationToken)
     {
         var dialer = new WebDialer(options.Web, time);
         SocketTransport? transport = null;
@@ -55,7 +56,13 @@ internal sealed class AddressPlan : IDisposable
             {
                 var address = GossipAddress.ParseBind(options.BindAddress!);
                 var endpoint = NodeEndpoint.From(address.Ip!, (ushort)address.Port);
-                return new AddressPlan(SocketTransport.Bind(new TransportOptions { BindEndpoint = endpoint, DialOnly = true }), network.Bind(endpoint), dialer, tls, endpoint, [.. options.Seeds]);
+                return new AddressPlan(
+                    SocketTransport.Bind(new TransportOptions { BindEndpoint = endpoint, DialOnly = true }),
+                    network.Bind(endpoint),
+                    dialer,
+                    tls,
+                    endpoint,
+                    [.. options.Seeds]);
             }
 
             var addresses = options.Client || options.WebOnly ? OwnAddress.None
@@ -104,7 +111,8 @@ internal sealed class AddressPlan : IDisposable
         }
     }
 
-    private static TransportOptions CreateTransportOptions(GossipOptions options, WebDialer web, NetworkGate gate, TlsLinks? tls, TimeProvider time, NodeEndpoint bind)
+    private static TransportOptions CreateTransportOptions(
+        GossipOptions options, WebDialer web, NetworkGate gate, TlsLinks? tls, TimeProvider time, NodeEndpoint bind)
     {
         var transportOptions = new TransportOptions
         {
@@ -126,6 +134,8 @@ internal sealed class AddressPlan : IDisposable
 
     private static string[] GetSeeds(GossipOptions options, NodeEndpoint advertised) =>
         options.Seeds.Count == 0 && !options.HasSeedProviders && (options.Client || (!options.WebOnly && options.BindAddress is null && advertised.IsLoopback))
-            ? [.. Enumerable.Range(GossipAddress.DefaultPort, Math.Clamp(advertised.Port - GossipAddress.DefaultPort, MinGuessedSeeds, MaxLoopbackPorts)).Where(port => port != advertised.Port).Select(port => $"{IPAddress.Loopback}:{port}")]
+            ? [.. Enumerable.Range(GossipAddress.DefaultPort, Math.Clamp(advertised.Port - GossipAddress.DefaultPort, MinGuessedSeeds, MaxLoopbackPorts))
+                .Where(port => port != advertised.Port)
+                .Select(port => $"{IPAddress.Loopback}:{port}")]
             : [.. options.Seeds];
 }

@@ -21,16 +21,20 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     /// <param name="getMachineAddresses">Gets the addresses of this machine that other nodes may be able to reach, most likely first.</param>
     /// <param name="cancellationToken">Cancels the lookups.</param>
     /// <exception cref="GossipAddressException">With these options, other nodes would not be able to reach this node.</exception>
-    public static async Task<OwnAddress> ResolveAsync(GossipOptions options, SeedResolver resolver, Func<IEnumerable<IPAddress>> getMachineAddresses, CancellationToken cancellationToken)
+    public static async Task<OwnAddress> ResolveAsync(
+        GossipOptions options, SeedResolver resolver, Func<IEnumerable<IPAddress>> getMachineAddresses, CancellationToken cancellationToken)
     {
         var bind = await ResolveBindAsync(options, resolver, cancellationToken).ConfigureAwait(false);
         var advertised = options.AdvertiseAddress is { } text
-            ? await ResolveAdvertisedAsync(GossipAddress.ParseAdvertised(text), bind, options.Seeds, resolver, getMachineAddresses, cancellationToken).ConfigureAwait(false)
+            ? await ResolveAdvertisedAsync(GossipAddress.ParseAdvertised(text), bind, options.Seeds, resolver, getMachineAddresses, cancellationToken)
+                .ConfigureAwait(false)
             : GetDefaultAdvertised(bind, getMachineAddresses) ?? throw new GossipAddressException(
-                $"BindAddress '{options.BindAddress}' listens on all addresses, but this machine has only loopback addresses. Set AdvertiseAddress to the address at which other nodes reach this one.");
+                $"BindAddress '{options.BindAddress}' listens on all addresses, but this machine has only loopback addresses. "
+                + "Set AdvertiseAddress to the address at which other nodes reach this one.");
         if (advertised.IsUnspecified)
         {
-            throw new GossipAddressException($"AdvertiseAddress '{options.AdvertiseAddress}' cannot be dialled. Set AdvertiseAddress to an address at which other nodes reach this one.");
+            throw new GossipAddressException(
+                $"AdvertiseAddress '{options.AdvertiseAddress}' cannot be dialled. Set AdvertiseAddress to an address at which other nodes reach this one.");
         }
 
         if (bind.IsUnspecified)
@@ -40,7 +44,8 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         }
 
         return bind.IsIpv4 == advertised.IsIpv4 ? new OwnAddress(bind, advertised) : throw new GossipAddressException(
-            $"AdvertiseAddress '{options.AdvertiseAddress}' is {Family(advertised)}, but the node listens only at {bind.ToIPAddress()}, which is {Family(bind)}. Set BindAddress to [::]:{bind.Port}, which accepts both.");
+            $"AdvertiseAddress '{options.AdvertiseAddress}' is {Family(advertised)}, but the node listens only at {bind.ToIPAddress()}, "
+            + $"which is {Family(bind)}. Set BindAddress to [::]:{bind.Port}, which accepts both.");
     }
 
     /// <summary>Gets the advertised address for a bound port.</summary>
@@ -62,13 +67,15 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     {
         var address = GossipAddress.ParseBind(options.BindAddress ?? IPAddress.Loopback.ToString());
         var bind = SelectPreferred(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), preferIpv4: true);
-        var isUnreachable = bind.IsLoopback && (address.Ip is null ? IsLoopbackAlias(address, bind) : options.AdvertiseAddress is null && options.Web.Address is null);
+        var isUnreachable = bind.IsLoopback
+            && (address.Ip is null ? IsLoopbackAlias(address, bind) : options.AdvertiseAddress is null && options.Web.Address is null);
         foreach (var seed in isUnreachable ? options.Seeds : [])
         {
             if (await IsRemoteSeedAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
             {
                 throw new GossipAddressException(
-                    $"BindAddress '{options.BindAddress ?? address.Host}' resolves to the loopback address {bind.ToIPAddress()}, so the seed '{seed}' could not reach this node. "
+                    $"BindAddress '{options.BindAddress ?? address.Host}' resolves to the loopback address {bind.ToIPAddress()}, "
+                    + $"so the seed '{seed}' could not reach this node. "
                     + $"Set BindAddress to an address of this machine's network, or to 0.0.0.0:{bind.Port} for all addresses.");
             }
         }
@@ -80,7 +87,8 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     {
         try
         {
-            return (await resolver.ResolveAsync(GossipAddress.Parse(seed), cancellationToken).ConfigureAwait(false)).Any(static endpoint => !endpoint.IsLoopback);
+            return (await resolver.ResolveAsync(GossipAddress.Parse(seed), cancellationToken).ConfigureAwait(false)).Any(static endpoint =>
+                !endpoint.IsLoopback);
         }
         catch (SeedUnresolvableException)
         {
@@ -89,7 +97,12 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     }
 
     private static async Task<NodeEndpoint> ResolveAdvertisedAsync(
-        GossipAddress address, NodeEndpoint bind, IEnumerable<string> seeds, SeedResolver resolver, Func<IEnumerable<IPAddress>> getMachineAddresses, CancellationToken cancellationToken)
+        GossipAddress address,
+        NodeEndpoint bind,
+        IEnumerable<string> seeds,
+        SeedResolver resolver,
+        Func<IEnumerable<IPAddress>> getMachineAddresses,
+        CancellationToken cancellationToken)
     {
         var advertised = SelectPreferred(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), bind.IsUnspecified || bind.IsIpv4);
         if (!IsLoopbackAlias(address, advertised))
@@ -107,7 +120,8 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
             if (await IsRemoteSeedAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
             {
                 throw new GossipAddressException(
-                    $"AdvertiseAddress '{address.Host}' is {advertised.ToIPAddress()}, and this machine has only loopback addresses, so the seed '{seed}' could not reach this node. "
+                    $"AdvertiseAddress '{address.Host}' is {advertised.ToIPAddress()}, and this machine has only loopback addresses, "
+                    + $"so the seed '{seed}' could not reach this node. "
                     + "Start the node after the network is up, or set AdvertiseAddress to an IP address.");
             }
         }
@@ -131,7 +145,9 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     /// <summary>Gets the default advertised address. Null if the node binds all addresses and the machine has only loopback addresses.</summary>
     private static NodeEndpoint? GetDefaultAdvertised(NodeEndpoint bind, Func<IEnumerable<IPAddress>> getMachineAddresses) =>
         !bind.IsUnspecified ? bind with { Port = 0 }
-        : getMachineAddresses().OrderBy(ip => bind.IsIpv4 && ip.AddressFamily == AddressFamily.InterNetworkV6).Select(static ip => (NodeEndpoint?)NodeEndpoint.From(ip, 0)).FirstOrDefault();
+        : getMachineAddresses().OrderBy(ip => bind.IsIpv4 && ip.AddressFamily == AddressFamily.InterNetworkV6)
+            .Select(static ip => (NodeEndpoint?)NodeEndpoint.From(ip, 0))
+            .FirstOrDefault();
 
     private static bool IsReachable(IPAddress ip) =>
         !IPAddress.IsLoopback(ip)

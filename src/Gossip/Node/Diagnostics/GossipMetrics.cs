@@ -15,7 +15,8 @@ internal sealed class GossipMetrics : IDisposable
 {
     public const string MeterName = "Gossip";
 
-    private static readonly InstrumentAdvice<double> RoundTripBuckets = new() { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5] };
+    private static readonly InstrumentAdvice<double> RoundTripBuckets =
+        new() { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5] };
 
     private readonly GossipNode _node;
     private readonly Meter _meter;
@@ -44,9 +45,11 @@ internal sealed class GossipMetrics : IDisposable
         Counter(node, "gossip.datagrams.received", "{packet}", "UDP datagrams received.", static runtime => runtime.Sockets.Counters.DatagramsIn.Value);
         Counter(node, "gossip.network.refused", "{item}",
             "Datagrams and connections refused because their source is outside AllowedNetworks.", _ => node.Gate.Refused);
-        Counter(node, "gossip.tls.refused", "{connection}", "Failed TLS connections: a certificate was refused, or one side has no TLS.", static runtime => runtime.Sockets.Counters.TlsRefused.Value);
+        Counter(node, "gossip.tls.refused", "{connection}", "Failed TLS connections: a certificate was refused, or one side has no TLS.", static runtime =>
+            runtime.Sockets.Counters.TlsRefused.Value);
         Counter(node, "gossip.datagrams.sent", "{packet}", "UDP datagrams sent.", static runtime => runtime.Sockets.Counters.DatagramsOut.Value);
-        Counter(node, "gossip.datagrams.dropped", "{packet}", "Datagrams that the local host could not send.", static runtime => runtime.Sockets.Counters.DatagramsDropped.Value);
+        Counter(node, "gossip.datagrams.dropped", "{packet}", "Datagrams that the local host could not send.", static runtime =>
+            runtime.Sockets.Counters.DatagramsDropped.Value);
         Counter(node, "gossip.datagrams.received.bytes", "By",
             "Bytes received in UDP datagrams.", static runtime => runtime.Sockets.Counters.DatagramBytesIn.Value);
         Counter(node, "gossip.datagrams.sent.bytes", "By", "Bytes sent in UDP datagrams.", static runtime => runtime.Sockets.Counters.DatagramBytesOut.Value);
@@ -75,7 +78,8 @@ internal sealed class GossipMetrics : IDisposable
 
     public RegisterInstruments Registers { get; }
 
-    public static KeyValuePair<string, object?> NodeTag(NodeRuntime runtime) => new("gossip.node", runtime.Identity.Instance.Id.ToString(null, CultureInfo.InvariantCulture));
+    public static KeyValuePair<string, object?> NodeTag(NodeRuntime runtime) =>
+        new("gossip.node", runtime.Identity.Instance.Id.ToString(null, CultureInfo.InvariantCulture));
 
     /// <summary>Records the round trip of a probe.</summary>
     public void OnProbe(TimeSpan roundTrip)
@@ -90,7 +94,8 @@ internal sealed class GossipMetrics : IDisposable
 
     private void AddProbeInstruments(GossipNode node)
     {
-        Counter(node, "gossip.suspicions.refuted", "{member}", "Suspected members that turned out to be alive: false alarms.", static runtime => runtime.Counters.Refuted);
+        Counter(node, "gossip.suspicions.refuted", "{member}", "Suspected members that turned out to be alive: false alarms.", static runtime =>
+            runtime.Counters.Refuted);
         Counter(node, "gossip.probes.sent", "{probe}",
             "Probes that this node started, to check whether a member is alive.", static runtime => runtime.Probes.Sent);
         Counter(node, "gossip.probes.failed", "{probe}",
@@ -105,7 +110,8 @@ internal sealed class GossipMetrics : IDisposable
         _meter.CreateObservableCounter(
             "gossip.joins",
             () => node.RuntimeOrNull is { } runtime
-                ? runtime.Joiner.Outcomes.Where(static join => join.Count > 0).Select(join => new Measurement<long>(join.Count, NodeTag(runtime), new("gossip.outcome", join.Outcome.ToString())))
+                ? runtime.Joiner.Outcomes.Where(static join => join.Count > 0)
+                    .Select(join => new Measurement<long>(join.Count, NodeTag(runtime), new("gossip.outcome", join.Outcome.ToString())))
                 : [],
             "{attempt}",
             "Attempts to join the cluster through an address, by outcome. The outcome None means success.");
@@ -130,7 +136,8 @@ internal sealed class GossipMetrics : IDisposable
 
         static IEnumerable<Measurement<long>> Voters(AgreementHost table, KeyValuePair<string, object?>[] tags) =>
             table.PollStatus() is { } status
-                ? status.Acceptors.CountBy(static voter => voter.State).Select(group => new Measurement<long>(group.Value, [.. tags, new("gossip.state", group.Key.ToString())]))
+                ? status.Acceptors.CountBy(static voter => voter.State)
+                    .Select(group => new Measurement<long>(group.Value, [.. tags, new("gossip.state", group.Key.ToString())]))
                 : [];
 
         static long Size(IRegisterState? state) => state switch
@@ -141,7 +148,8 @@ internal sealed class GossipMetrics : IDisposable
         };
     }
 
-    private static IEnumerable<Measurement<long>> MeasureRegisters(GossipNode node, Func<AgreementHost, KeyValuePair<string, object?>[], IEnumerable<Measurement<long>>> measure)
+    private static IEnumerable<Measurement<long>> MeasureRegisters(
+        GossipNode node, Func<AgreementHost, KeyValuePair<string, object?>[], IEnumerable<Measurement<long>>> measure)
     {
         if (node.RuntimeOrNull is not { Table: { } table } runtime)
         {
@@ -238,7 +246,8 @@ internal sealed class GossipMetrics : IDisposable
         Gauge(node, "gossip.locks.held", "{lock}", "Locks and leaderships that this node holds.", _ => usage.Held);
         Gauge(node, "gossip.locks.waiting", "{request}", "This node's lock requests that are waiting to be granted.", _ => usage.Waiting);
         Counter(node, "gossip.locks.acquired", "{lock}", "Locks and leaderships that this node acquired.", _ => usage.Acquired);
-        _meter.CreateObservableCounter("gossip.locks.waited", () => Measure(node, _ => usage.Waited.TotalSeconds), "s", "Total time that this node waited for the locks it acquired.");
+        _meter.CreateObservableCounter(
+            "gossip.locks.waited", () => Measure(node, _ => usage.Waited.TotalSeconds), "s", "Total time that this node waited for the locks it acquired.");
         Counter(node, "gossip.locks.renewals", "{renewal}",
             "Renewals of this node's lease. If the lease expires, the node loses all its locks.", static runtime => runtime.Coordination?.Host?.Renewals ?? 0);
         Counter(node, "gossip.locks.lost", "{lock}", "Locks that this node lost before it released them.", _ => usage.Lost);
@@ -283,7 +292,8 @@ internal sealed class GossipMetrics : IDisposable
     private IEnumerable<Measurement<long>> WaitingInInboxes(GossipNode node) => node.RuntimeOrNull is { } runtime
         ? node.Topics.Inboxes
             .GroupBy(inbox => Messages.LabelOf(inbox.Pattern), static inbox => (long)inbox.Waiting, StringComparer.Ordinal)
-            .Select(pattern => new Measurement<long>(pattern.Sum(), NodeTag(runtime), new KeyValuePair<string, object?>(MessagingInstruments.TopicTag, pattern.Key)))
+            .Select(pattern =>
+                new Measurement<long>(pattern.Sum(), NodeTag(runtime), new KeyValuePair<string, object?>(MessagingInstruments.TopicTag, pattern.Key)))
         : [];
 
     private static IEnumerable<Measurement<long>> Members(GossipNode node)

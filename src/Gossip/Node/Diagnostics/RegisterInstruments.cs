@@ -8,7 +8,8 @@ namespace Gossip.Node;
 /// </summary>
 internal sealed class RegisterInstruments(Meter meter, GossipNode node)
 {
-    private static readonly InstrumentAdvice<double> DurationBuckets = new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] };
+    private static readonly InstrumentAdvice<double> DurationBuckets =
+        new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] };
 
     private readonly Histogram<double> _operations = meter.CreateHistogram(
         "gossip.table.operation.duration", "s", "Duration of this node's reads and changes of the table or lock store.", tags: null, DurationBuckets);

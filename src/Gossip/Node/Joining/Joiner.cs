@@ -22,7 +22,8 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
     private long _lastToken = CreateFirstToken();
 
     /// <summary>The number of attempts by their outcome.</summary>
-    public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes => Enum.GetValues<JoinFailure>().Select(outcome => (outcome, Volatile.Read(ref _outcomes[(int)outcome])));
+    public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes =>
+        Enum.GetValues<JoinFailure>().Select(outcome => (outcome, Volatile.Read(ref _outcomes[(int)outcome])));
 
     /// <summary>Tries all addresses at the same time.</summary>
     public async Task<IReadOnlyList<JoinResult>> JoinAsync(IEnumerable<string> addresses, CancellationToken cancellationToken) =>
@@ -183,27 +184,35 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
         {
             JoinStatus.Accepted => (JoinFailure.None, ""),
             JoinStatus.Unreachable when !endpoint.HasSocket => (JoinFailure.Unreachable,
-                "no gossip node answers at this URL. Check that the remote application is running and maps gossip at this path (MapGossip, AddGossipWebListener). If it sets AllowedNetworks, they must contain this node's address or the proxy's. If a proxy does not support WebSockets, write http:// instead of ws://, or https:// instead of wss://."),
+                "no gossip node answers at this URL. Check that the remote application is running and maps gossip at this path (MapGossip, "
+                + "AddGossipWebListener). If it sets AllowedNetworks, they must contain this node's address or the proxy's. "
+                + "If a proxy does not support WebSockets, write http:// instead of ws://, or https:// instead of wss://."),
             JoinStatus.Unreachable => (JoinFailure.Unreachable,
-                "no process accepts TCP connections there. Check that the remote node is running and that no firewall blocks TCP and UDP on its port. If it is on another machine, it must listen beyond loopback (BindAddress). If it sets AllowedNetworks, they must contain this node's address."),
+                "no process accepts TCP connections there. Check that the remote node is running and that no firewall blocks TCP and UDP on its port. "
+                + "If it is on another machine, it must listen beyond loopback (BindAddress). "
+                + "If it sets AllowedNetworks, they must contain this node's address."),
             JoinStatus.TimedOut => (JoinFailure.TimedOut,
-                "a process accepted the connection but did not answer. Check that the port belongs to a gossip node and that both nodes have the same EncryptionKeys. If the remote node sets AllowedNetworks, they must contain this node's address."),
+                "a process accepted the connection but did not answer. Check that the port belongs to a gossip node and that both nodes have the same "
+                + "EncryptionKeys. If the remote node sets AllowedNetworks, they must contain this node's address."),
             JoinStatus.ClusterMismatch => (JoinFailure.ClusterMismatch,
                 "the node there belongs to another cluster. Give both the same ClusterName and ServiceId."),
             JoinStatus.VersionMismatch => (JoinFailure.VersionMismatch,
                 $"{reason ?? "the node there does not accept this version"}. Check the library's version and ApplicationVersion on both sides."),
             JoinStatus.Self => (JoinFailure.Self, "it is this node itself. Add the address of another node."),
             JoinStatus.DuplicateId => (JoinFailure.DuplicateId,
-                "another running process has this node's identity. Give each process its own NodeId and its own Table.DataDirectory, not a copy. If the other process is an earlier run of this node that has just ended, it will be declared dead within seconds, and this node retries."),
+                "another running process has this node's identity. Give each process its own NodeId and its own Table.DataDirectory, not a copy. "
+                + "If the other process is an earlier run of this node that has just ended, it will be declared dead within seconds, and this node retries."),
             JoinStatus.StaleGeneration => (JoinFailure.StaleGeneration,
                 "the cluster knows a later generation of this node, because this node's clock went back. The node raises its generation and retries."),
             JoinStatus.Full => (JoinFailure.Full, "the member table of the node there is full. Raise MaxMembers on every node."),
             JoinStatus.NotReady => (JoinFailure.NotReady,
                 "the node there has not joined its own cluster yet, so it cannot tell whether all members support this node's protocol. This node retries."),
             JoinStatus.KeyMismatch => (JoinFailure.KeyMismatch,
-                "the two nodes cannot decrypt each other's packets. Compare EncryptionKeys, ClusterName and ServiceId on both sides. If keys were changed while this node was down, put the current key first in its EncryptionKeys."),
+                "the two nodes cannot decrypt each other's packets. Compare EncryptionKeys, ClusterName and ServiceId on both sides. "
+                + "If keys were changed while this node was down, put the current key first in its EncryptionKeys."),
             JoinStatus.TokenRefused => (JoinFailure.TokenRefused,
-                "the web server there refuses this node's bearer token. Give every node the same Web.Token. If a proxy requires its own token, exempt this path in the proxy."),
+                "the web server there refuses this node's bearer token. Give every node the same Web.Token. "
+                + "If a proxy requires its own token, exempt this path in the proxy."),
             JoinStatus.TlsMismatch => (JoinFailure.TlsMismatch, reason),
             JoinStatus.CertificateRefused => (JoinFailure.CertificateRefused, reason),
             JoinStatus.NodeIdRefused => (JoinFailure.NodeIdRefused, reason),
@@ -211,7 +220,8 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
         };
         return failure == JoinFailure.None
             ? new JoinResult(address, failure, acceptedBy, null)
-            : new JoinResult(address, failure, null, new GossipJoinException(failure, $"Cannot join through {UntrustedText.Clean(address)} ({endpoint}): {problem}"));
+            : new JoinResult(
+                address, failure, null, new GossipJoinException(failure, $"Cannot join through {UntrustedText.Clean(address)} ({endpoint}): {problem}"));
     }
 
     /// <summary>A caller that waits for the outcome of a join through an endpoint.</summary>

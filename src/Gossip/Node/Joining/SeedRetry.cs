@@ -135,10 +135,14 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
             GossipLog.Joined(logger, UntrustedText.Clean(result.Address), result.By);
         }
 
-        var isAlone = !results.Any(static result => result.Succeeded) && !views.Current.Members.Any(static member => !member.IsLocal && member.State != MemberState.Dead);
-        foreach (var failure in results.Where(result => !result.Succeeded && result.Failure != JoinFailure.Self && !IsGuess(result.Address)).GroupBy(static result => result.Failure))
+        var isAlone = !results.Any(static result => result.Succeeded)
+            && !views.Current.Members.Any(static member => !member.IsLocal && member.State != MemberState.Dead);
+        foreach (var failure in results
+            .Where(result => !result.Succeeded && result.Failure != JoinFailure.Self && !IsGuess(result.Address))
+            .GroupBy(static result => result.Failure))
         {
-            var isNormal = !isAlone && failure.Key is JoinFailure.Unreachable or JoinFailure.TimedOut or JoinFailure.Unresolvable or JoinFailure.NotReady or JoinFailure.Stopped;
+            var isNormal = !isAlone
+                && failure.Key is JoinFailure.Unreachable or JoinFailure.TimedOut or JoinFailure.Unresolvable or JoinFailure.NotReady or JoinFailure.Stopped;
             var failed = failure.Where(result => !isNormal || IsFirstAbsence(result.Address)).ToArray();
             foreach (var result in failed.Take(MaxFailuresLogged))
             {
@@ -171,7 +175,8 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
     {
         lock (_gate)
         {
-            _loggedAbsent.IntersectWith(missing.Select(static seed => seed.Address).Concat(sources.DeferredSeeds)); // seeds deferred to a later batch still count as absent
+            // Seeds deferred to a later batch still count as absent.
+            _loggedAbsent.IntersectWith(missing.Select(static seed => seed.Address).Concat(sources.DeferredSeeds));
         }
     }
 

@@ -28,16 +28,19 @@ internal sealed class KeyDistributor : IKeyCluster
 
     public NodeInstance Self => _node.Instance;
 
-    public IReadOnlyList<NodeInstance> Members => [.. _node.View.Members.Where(member => member is { IsPresent: true, IsLocal: false }).Select(member => member.Instance)];
+    public IReadOnlyList<NodeInstance> Members =>
+        [.. _node.View.Members.Where(member => member is { IsPresent: true, IsLocal: false }).Select(member => member.Instance)];
 
-    public async Task<(KeyReport? Report, GossipException? Error)> SendRequestAsync(NodeInstance member, KeyRequest request, CancellationToken cancellationToken)
+    public async Task<(KeyReport? Report, GossipException? Error)> SendRequestAsync(
+        NodeInstance member, KeyRequest request, CancellationToken cancellationToken)
     {
         if (_node.View.Find(member.Id) is { } known && known.Instance == member && !known.Features.Contains(FeatureNames.KeyChanges, StringComparer.Ordinal))
         {
             return (null, CreateUnsupportedException(member));
         }
 
-        var (target, answer) = await _node.Messages.SendLibraryRequestAsync(member.Id, KeyChangeMessageType, MessagePayload.FromBytes(request.Encode()), Timeout, cancellationToken).ConfigureAwait(false);
+        var (target, answer) = await _node.Messages.SendLibraryRequestAsync(
+            member.Id, KeyChangeMessageType, MessagePayload.FromBytes(request.Encode()), Timeout, cancellationToken).ConfigureAwait(false);
         return answer.Outcome switch
         {
             SendOutcome.Handled when KeyReport.Read(answer.Reply.Encoded.Span) is { } report => (report, null),
@@ -48,7 +51,8 @@ internal sealed class KeyDistributor : IKeyCluster
         };
     }
 
-    private static GossipKeyException CreateUnsupportedException(NodeInstance member) => new($"{member} does not support key changes. Upgrade its version of the library.");
+    private static GossipKeyException CreateUnsupportedException(NodeInstance member) =>
+        new($"{member} does not support key changes. Upgrade its version of the library.");
 
     private MessagePayload HandleRequest(MessageContext context)
     {

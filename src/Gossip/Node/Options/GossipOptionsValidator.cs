@@ -92,7 +92,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         Require(!(id.Count(static c => c == '0') == 2 * global::Gossip.NodeId.Size && id.All(static c => c is '0' or '-' or '{' or '}')), failures,
             $"{nameof(GossipOptions.NodeId)} is all zeros, which means no node: {remedy}.");
         Require(TableOptionsCheck.FindShellSyntax(id) is null, failures,
-            $"{nameof(GossipOptions.NodeId)} is {id}, a variable that was not replaced by its value, so all nodes would have the same identity: define the variable first, or {remedy}.");
+            $"{nameof(GossipOptions.NodeId)} is {id}, a variable that was not replaced by its value, so all nodes would have the same identity: "
+            + $"define the variable first, or {remedy}.");
         CheckCharacters(nameof(GossipOptions.NodeId), id, failures);
     }
 
@@ -109,8 +110,10 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     /// Rejects spaces and quotation marks around a name, because nodes compare names exactly. The configuration reader strips these characters. However,
     /// application code may set a name that it read from a file or an environment variable.
     /// </summary>
-    private static void CheckTrimmed(string messagePrefix, string? name, List<string> failures) => Require(name is null || name.Any(char.IsControl) || TextValue.Unquote(name) == name, failures,
-        $"{messagePrefix} '{name}', with blanks or quotation marks around it: remove them where the value is set. Nodes compare names exactly, so these characters would make it a different name.");
+    private static void CheckTrimmed(string messagePrefix, string? name, List<string> failures) => Require(name is null || name.Any(char.IsControl)
+        || TextValue.Unquote(name) == name, failures,
+        $"{messagePrefix} '{name}', with blanks or quotation marks around it: remove them where the value is set. "
+        + "Nodes compare names exactly, so these characters would make it a different name.");
 
     private static void CheckAddresses(GossipOptions options, List<string> failures)
     {
@@ -141,12 +144,16 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         foreach (var server in options.DnsServers)
         {
             Require(DnsSettings.TryParseServer(server, out _), failures,
-                $"{nameof(options.DnsServers)} contains '{server}': give an IP address, and a port if it is not {DnsSettings.Port}, as in 10.0.0.2, 10.0.0.2:8600 or [2001:db8::2]:53.");
+                $"{nameof(options.DnsServers)} contains '{server}': "
+                + $"give an IP address, and a port if it is not {DnsSettings.Port}, as in 10.0.0.2, 10.0.0.2:8600 or [2001:db8::2]:53.");
         }
 
-        Require(options.Client || IsLoopback(bind) || options.EncryptionKeys.Count > 0 || options.Tls is { RequireClientCertificate: true } || options.AllowPlaintext, failures,
-            $"{nameof(options.BindAddress)} '{options.BindAddress}' can be reached from other machines, and {(options.Tls is null ? "traffic would not be encrypted" : "anybody could join, because Tls does not require client certificates")}: "
-            + $"give every node the same {nameof(options.EncryptionKeys)} (GossipKeys.Generate() makes one) or a certificate ({nameof(options.Tls)}), bind to 127.0.0.1, "
+        Require(options.Client || IsLoopback(bind) || options.EncryptionKeys.Count > 0 || options.Tls is { RequireClientCertificate: true }
+            || options.AllowPlaintext, failures,
+            $"{nameof(options.BindAddress)} '{options.BindAddress}' can be reached from other machines, "
+            + $"and {(options.Tls is null ? "traffic would not be encrypted" : "anybody could join, because Tls does not require client certificates")}: "
+            + $"give every node the same {nameof(options.EncryptionKeys)} (GossipKeys.Generate() makes one) or a certificate ({nameof(options.Tls)}), "
+            + "bind to 127.0.0.1, "
             + $"or set {nameof(options.AllowPlaintext)} = true if only trusted machines reach this network.");
     }
 

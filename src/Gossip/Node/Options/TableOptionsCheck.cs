@@ -31,7 +31,10 @@ internal static class TableOptionsCheck
             $"{Table}.{nameof(table.DataDirectory)} is empty: name a directory, or leave it out to keep the table in memory.");
         if (table.DataDirectory is { } directory && FindShellSyntax(directory) is { } shellSyntax)
         {
-            failures.Add($"{Table}.{nameof(table.DataDirectory)} is {directory}, but only a shell interprets {shellSyntax}: the table would be stored under that literal path, and in a container it would be lost when the container is removed. Write the whole path, such as /var/lib/app/table.");
+            failures.Add(
+                $"{Table}.{nameof(table.DataDirectory)} is {directory}, but only a shell interprets {shellSyntax}: "
+                + "the table would be stored under that literal path, and in a container it would be lost when the container is removed. "
+                + "Write the whole path, such as /var/lib/app/table.");
         }
 
         Require(table.Zone is not null && Encoding.UTF8.GetByteCount(table.Zone) <= MaxZoneBytes, failures,
@@ -48,7 +51,9 @@ internal static class TableOptionsCheck
                 CheckSeeds(options.Seeds, isLoopback && !options.HasSeedProviders, failures);
                 break;
             case TableFounding.Single when !table.Votes && !options.Client:
-                failures.Add($"{Founding} is {table.Founding}, but {Table}.{nameof(table.Votes)} is false, so this node cannot create the table. Let it vote, or set {Founding} = {nameof(TableFounding.Never)}.");
+                failures.Add(
+                    $"{Founding} is {table.Founding}, but {Table}.{nameof(table.Votes)} is false, so this node cannot create the table. "
+                    + $"Let it vote, or set {Founding} = {nameof(TableFounding.Never)}.");
                 break;
             case var founding when !Enum.IsDefined(founding):
                 failures.Add($"{Founding} is {founding}: choose {string.Join(", ", Enum.GetNames<TableFounding>())}.");
@@ -95,7 +100,8 @@ internal static class TableOptionsCheck
     {
         Require(table.InitialNodes is >= 0 and <= Agreement.Configuration.MaxBootstrapNodes, failures, string.Create(
             CultureInfo.InvariantCulture,
-            $"{InitialNodes} is {table.InitialNodes}: set it to the number of nodes that the cluster starts with, from 1 to {Agreement.Configuration.MaxBootstrapNodes}, or leave it out."));
+            $"{InitialNodes} is {table.InitialNodes}: "
+            + $"set it to the number of nodes that the cluster starts with, from 1 to {Agreement.Configuration.MaxBootstrapNodes}, or leave it out."));
         Require(table.InitialNodes == 0 || table.Founding is TableFounding.Seeds or TableFounding.Never, failures,
             $"{InitialNodes} and {Founding} = {table.Founding} both choose the nodes that create the cluster's table: leave {Founding} out.");
     }
@@ -112,20 +118,24 @@ internal static class TableOptionsCheck
 
         Require(table.Expect >= 1 && table.Expect <= table.ExpectOf && table.Expect > table.ExpectOf / 2, failures, string.Create(
             CultureInfo.InvariantCulture,
-            $"{Expect} is {table.Expect} and {ExpectOf} is {table.ExpectOf}: set {Expect} to more than half of {ExpectOf} and at most {ExpectOf}, as in 2 of 3. With half or fewer, two groups of nodes could each create a table."));
+            $"{Expect} is {table.Expect} and {ExpectOf} is {table.ExpectOf}: set {Expect} to more than half of {ExpectOf} and at most {ExpectOf}, "
+            + $"as in 2 of 3. With half or fewer, two groups of nodes could each create a table."));
         Require(table.ExpectOf <= Agreement.Configuration.MaxBootstrapNodes, failures, string.Create(
             CultureInfo.InvariantCulture,
-            $"{ExpectOf} is {table.ExpectOf}: at most {Agreement.Configuration.MaxBootstrapNodes} nodes can create the table. Choose the nodes that start first, and set {Founding} = {nameof(TableFounding.Never)} on the others."));
+            $"{ExpectOf} is {table.ExpectOf}: at most {Agreement.Configuration.MaxBootstrapNodes} nodes can create the table. "
+            + $"Choose the nodes that start first, and set {Founding} = {nameof(TableFounding.Never)} on the others."));
     }
 
     private static void CheckSeeds(IList<string> seeds, bool isLoopback, List<string> failures)
     {
         Require(isLoopback || seeds.Count > 0, failures,
-            $"{nameof(GossipOptions.Seeds)} is empty, so no option determines the nodes that create the cluster's table: name the other nodes' addresses in {nameof(GossipOptions.Seeds)}; or {InitialNodesAdvice}; "
+            $"{nameof(GossipOptions.Seeds)} is empty, so no option determines the nodes that create the cluster's table: "
+            + $"name the other nodes' addresses in {nameof(GossipOptions.Seeds)}; or {InitialNodesAdvice}; "
             + $"or set {Founding} = {nameof(TableFounding.Single)} on exactly one node, or {nameof(TableFounding.Never)} if a table already exists.");
         Require(seeds.Count <= Agreement.Configuration.MaxBootstrapNodes, failures, string.Create(
             CultureInfo.InvariantCulture,
-            $"{nameof(GossipOptions.Seeds)} names {seeds.Count} nodes, and at most {Agreement.Configuration.MaxBootstrapNodes} can create the table: name fewer nodes, and use the same list on every node."));
+            $"{nameof(GossipOptions.Seeds)} names {seeds.Count} nodes, and at most {Agreement.Configuration.MaxBootstrapNodes} can create the table: "
+            + $"name fewer nodes, and use the same list on every node."));
         HashSet<string> bootstrapNodes = new(StringComparer.Ordinal);
         foreach (var seed in seeds)
         {
@@ -136,12 +146,15 @@ internal static class TableOptionsCheck
 
             if (address is { Web: not null, HasSocket: true } or { IsService: true })
             {
-                failures.Add($"{nameof(GossipOptions.Seeds)} contains '{seed}', but each node that creates the cluster's table needs one address, the same on every node: write only its ip:port or its URL, or {InitialNodesAdvice}.");
+                failures.Add(
+                    $"{nameof(GossipOptions.Seeds)} contains '{seed}', but each node that creates the cluster's table needs one address, "
+                    + $"the same on every node: write only its ip:port or its URL, or {InitialNodesAdvice}.");
                 continue;
             }
 
             Require(address.Ip is not null || address.Web is not null, failures,
-                $"{nameof(GossipOptions.Seeds)} contains the name '{seed}', which does not determine the nodes that create the cluster's table: {InitialNodesAdvice}, or write the IP address.");
+                $"{nameof(GossipOptions.Seeds)} contains the name '{seed}', which does not determine the nodes that create the cluster's table: "
+                + $"{InitialNodesAdvice}, or write the IP address.");
             Require(bootstrapNodes.Add(address.ToString()), failures,
                 $"{nameof(GossipOptions.Seeds)} contains '{seed}' twice, but each node that creates the table must occur once: remove one copy on every node.");
         }

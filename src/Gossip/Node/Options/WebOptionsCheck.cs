@@ -20,13 +20,22 @@ internal static class WebOptionsCheck
         }
 
         Require(web.Token is null || WebTokens.IsValid(web.Token), failures,
-            $"{Token} has a length or a character that is not allowed in a bearer token: use {WebTokens.MinLength} to {WebTokens.MaxLength} letters, digits and -._~+/=, the same on every node.{(web.Token?.Trim() != web.Token ? " It has spaces or a line break around it, as text from a file often has: remove them." : "")}");
+            $"{Token} has a length or a character that is not allowed in a bearer token: use {WebTokens.MinLength} to {WebTokens.MaxLength} letters, "
+            + "digits and -._~+/=, the same on every "
+            + $"node.{(web.Token?.Trim() != web.Token ? " It has spaces or a line break around it, as text from a file often has: remove them." : "")}");
         if (options.WebOnly)
         {
-            Require(!options.Client, failures, $"{nameof(options.WebOnly)} and {nameof(options.Client)} are both set, but a client does not listen: leave {nameof(options.WebOnly)} out.");
-            Require(web.Address is not null, failures, $"{nameof(options.WebOnly)} is set, but other nodes need an address for this node: set {Address} to the URL. {Example}");
+            Require(
+                !options.Client,
+                failures,
+                $"{nameof(options.WebOnly)} and {nameof(options.Client)} are both set, but a client does not listen: leave {nameof(options.WebOnly)} out.");
+            Require(
+                web.Address is not null,
+                failures,
+                $"{nameof(options.WebOnly)} is set, but other nodes need an address for this node: set {Address} to the URL. {Example}");
             Require(options.BindAddress is null && options.AdvertiseAddress is null, failures,
-                $"{nameof(options.WebOnly)} opens no socket, but {nameof(options.BindAddress)} or {nameof(options.AdvertiseAddress)} is set: remove these addresses, or turn {nameof(options.WebOnly)} off.");
+                $"{nameof(options.WebOnly)} opens no socket, but {nameof(options.BindAddress)} or {nameof(options.AdvertiseAddress)} is set: "
+                + $"remove these addresses, or turn {nameof(options.WebOnly)} off.");
         }
 
         if (web.Address is null)
@@ -48,10 +57,12 @@ internal static class WebOptionsCheck
         }
 
         Require(address.IsEncrypted, failures,
-            $"{Address} '{address}' can be reached from other machines, and traffic would not be encrypted: give every node the same {nameof(options.EncryptionKeys)} (GossipKeys.Generate() makes one), "
+            $"{Address} '{address}' can be reached from other machines, and traffic would not be encrypted: "
+            + $"give every node the same {nameof(options.EncryptionKeys)} (GossipKeys.Generate() makes one), "
             + $"use wss or https with a {Token}, or set {nameof(options.AllowPlaintext)} = true if only trusted machines reach this network.");
         Require(web.Token is not null, failures,
-            $"{Address} '{address}' can be reached from other machines, and any machine could join: give every node the same {Token} or {nameof(options.EncryptionKeys)}.");
+            $"{Address} '{address}' can be reached from other machines, and any machine could join: "
+            + $"give every node the same {Token} or {nameof(options.EncryptionKeys)}.");
     }
 
     private static void Require(bool condition, List<string> failures, string failure)

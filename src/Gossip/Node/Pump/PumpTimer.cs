@@ -84,7 +84,8 @@ internal sealed class PumpTimer : IAsyncDisposable
             Interlocked.MemoryBarrier();
             if (Volatile.Read(ref _deadline) == deadline)
             {
-                return wakeTime <= now ? TimeSpan.Zero : TimeSpan.FromTicks(wakeTime - now + TimeSpan.TicksPerMillisecond); // waits are truncated to milliseconds
+                // Waits are truncated to milliseconds.
+                return wakeTime <= now ? TimeSpan.Zero : TimeSpan.FromTicks(wakeTime - now + TimeSpan.TicksPerMillisecond);
             }
         }
     }

@@ -22,7 +22,8 @@ internal sealed partial class AgreementHost
             await WaitAsync(mayStop.Task, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // If the wait was cancelled, the node leaves anyway. Warn only if the register still needs its vote.
-            if (!mayStop.Task.IsCompleted && await InvokeAsync(static (engine, _) => engine.IsVoter && !engine.MayStop, CancellationToken.None).ConfigureAwait(false))
+            if (!mayStop.Task.IsCompleted
+                && await InvokeAsync(static (engine, _) => engine.IsVoter && !engine.MayStop, CancellationToken.None).ConfigureAwait(false))
             {
                 AgreementLog.VoteNotGivenAway(_logger, _role.Name);
             }

@@ -25,7 +25,8 @@ internal sealed partial class AgreementHost
         return Volatile.Read(ref _lastStatus);
     }
 
-    private ValueTask<ClientResult> CallAsync(bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken) =>
+    private ValueTask<ClientResult> CallAsync(
+        bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken) =>
         Instruments is { IsEnabled: true } instruments
             ? CallMeasuredAsync(instruments, isChange, begin, timeout, cancellationToken)
             : CallCoreAsync(isChange, begin, timeout, cancellationToken);

@@ -36,7 +36,8 @@ internal sealed partial class AgreementHost
     }
 
     /// <summary>Completes when a successor replaces this node's register.</summary>
-    public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken) => WaitAsync(Volatile.Read(ref _nextSuccession).Task, cancellationToken);
+    public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken) =>
+        WaitAsync(Volatile.Read(ref _nextSuccession).Task, cancellationToken);
 
     private void CompleteSuccessionWaiters(AgreementOutbox outbox)
     {
@@ -54,7 +55,8 @@ internal sealed partial class AgreementHost
             _lineage = current;
             if (!before.IsNone)
             {
-                var pending = Interlocked.Exchange(ref _nextSuccession, new TaskCompletionSource<TableSuccession>(TaskCreationOptions.RunContinuationsAsynchronously));
+                var pending = Interlocked.Exchange(
+                    ref _nextSuccession, new TaskCompletionSource<TableSuccession>(TaskCreationOptions.RunContinuationsAsynchronously));
                 pending.TrySetResult(new TableSuccession(before.Incarnation, current.Incarnation, current.Ordinal));
             }
         }

@@ -31,7 +31,16 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     private long _lastTicket;
     private int _isViewPending;
 
-    public AgreementHost(RegisterRole role, AgreementSetup setup, IAcceptorStore store, AgreementLinks links, ISystemFacts facts, ViewFeed views, TimeProvider time, ILogger logger, IRegisterExtension? extension = null)
+    public AgreementHost(
+        RegisterRole role,
+        AgreementSetup setup,
+        IAcceptorStore store,
+        AgreementLinks links,
+        ISystemFacts facts,
+        ViewFeed views,
+        TimeProvider time,
+        ILogger logger,
+        IRegisterExtension? extension = null)
     {
         (_role, _setup, _links, _views, _logger, _extension) = (role, setup, links, views, logger, extension);
         _directory = new PeerDirectory(role.Facts);
@@ -90,10 +99,12 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     }
 
     public async ValueTask<ReadOnlyMemory<byte>> ChangeAsync(ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken) =>
-        (await CallAsync(isChange: true, (engine, now, ticket) => engine.Change(now, ticket, body, now + timeout.Ticks), timeout, cancellationToken).ConfigureAwait(false)).Result;
+        (await CallAsync(isChange: true, (engine, now, ticket) => engine.Change(now, ticket, body, now + timeout.Ticks), timeout, cancellationToken)
+            .ConfigureAwait(false)).Result;
 
     public async ValueTask<RegisterValue> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        (await CallAsync(isChange: false, (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), timeout, cancellationToken).ConfigureAwait(false)).Value!;
+        (await CallAsync(isChange: false, (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), timeout, cancellationToken)
+            .ConfigureAwait(false)).Value!;
 
     public async ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -183,14 +194,16 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             case { Body: TurnMessage turn }:
                 engine.OnTurn(now, from, turn);
                 break;
-            case { Body: RegisterEvent registerEvent } when engine.Configuration?.HasVoterOn(from) == true || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
+            case { Body: RegisterEvent registerEvent } when engine.Configuration?.HasVoterOn(from) == true
+                || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
                 // The sender need not be a known voter. The coordinator may be leaving, or this node may not know yet that the sender is a voter.
                 _extension?.OnEvent(registerEvent.Body.Span);
                 break;
         }
     }
 
-    private async ValueTask<ClientResult> CallCoreAsync(bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
+    private async ValueTask<ClientResult> CallCoreAsync(
+        bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var call = new PendingCall(isChange);
@@ -211,7 +224,8 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
                 "The node stopped before the result of the change arrived. The change may still happen. To find out, read on another node.", true),
             _ when call.SupersedingTableDescription is { } supersession => throw _role.CreateSupersededException(supersession),
             _ => throw _role.CreateUnavailableException(
-                $"The {_role.Name} was not available within {timeout}. {call.Diagnosis}" + (result.Status == ClientStatus.Unknown ? " The change may still happen. Read again to find out." : ""),
+                $"The {_role.Name} was not available within {timeout}. {call.Diagnosis}"
+                    + (result.Status == ClientStatus.Unknown ? " The change may still happen. Read again to find out." : ""),
                 result.Status == ClientStatus.Unknown),
         };
     }
@@ -243,161 +257,11 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             AgreementLog.StoreFailed(_logger, _role.Name, error);
         }
 
-        _pump.Post((engine, now) => engine.OnStoreFailed(now, $"this node does not vote{(condition.IsPermanent ? "" : " until it can write to its store again (it keeps retrying)")}: {error.Message.TrimEnd('.')}"));
-    }
-
-    private void ProcessOutbox(AgreementOutbox outbox)
-    {
-        if (outbox.Events.Exists(static agreementEvent => agreementEvent.Kind == AgreementEventKind.StoreSuperseded))
-        {
-            _writer.MarkOutdated(); // first, so that no further vote of this store is sent
-        }
-
-        CountElections();
-        Send(outbox);
-        CompleteCalls(outbox);
-        CompleteSuccessionWaiters(outbox);
-        foreach (var agreementEvent in outbox.Events)
-        {
-            AgreementLog.Report(_logger, _role.Name, agreementEvent);
-        }
-
-        _publisher.SetNotice(_engine.Notice, _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height ?? -1 : -1);
-        _extension?.OnBatch();
-        if (_engine.MayStop)
-        {
-            _mayStop?.TrySetResult();
-        }
-    }
-
-    /// <summary>Sends the messages in the outbox. Messages that are addressed to this node are queued as if they had been received.</summary>
-    private void Send(AgreementOutbox outbox)
-    {
-        foreach (var (to, request) in outbox.Requests)
-        {
-            if (to == _setup.Self.Id)
-            {
-                _pump.Post((engine, now) => Handle(engine, now, to, new AgreementMessage(_setup.Self.Generation, request)));
-            }
-            else
-            {
-                _links.Send(to, request);
-                _nodesToFlush.Add(to);
-            }
-        }
-
-        foreach (var reply in outbox.Replies)
-        {
-            _writer.Append(reply.Record, reply.Checkpoint, () => Deliver(reply));
-        }
-
-        foreach (var (to, proposal) in outbox.Proposals)
-        {
-            if (to == _setup.Self.Id)
-            {
-                _pump.Post((engine, now) => engine.OnProposal(now, proposal));
-            }
-            else if (_links.Send(to, proposal))
-            {
-                _nodesToFlush.Add(to);
-            }
-            else
-            {
-                _pump.Post((engine, now) => engine.OnUnreachable(now, to));
-            }
-        }
-
-        foreach (var answer in outbox.Answers)
-        {
-            if (answer.Id.Session == _setup.Self)
-            {
-                _pump.Post((engine, now) => engine.OnAnswer(now, _setup.Self.Id, answer));
-            }
-            else
-            {
-                _links.Send(answer);
-                _nodesToFlush.Add(answer.Id.Session.Id);
-            }
-        }
-
-        foreach (var (to, message) in outbox.Turns)
-        {
-            SendTurn(to, message);
-        }
-
-        foreach (var node in _nodesToFlush)
-        {
-            _links.Flush(node);
-        }
-
-        _nodesToFlush.Clear();
-    }
-
-    private void CompleteCalls(AgreementOutbox outbox)
-    {
-        // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
-        Volatile.Write(ref _known, _engine.Known);
-        foreach (var result in outbox.Results)
-        {
-            if (_calls.Remove(result.Ticket, out var call))
-            {
-                var isUnresolved = result.Status is ClientStatus.NotSent or ClientStatus.Unknown;
-                call.Complete(result, isUnresolved ? Diagnose(result) : "", isUnresolved ? _engine.DescribeSupersedingRegister() : null);
-            }
-            else if (_changeCallbacks.Remove(result.Ticket, out var onResult))
-            {
-                _pump.Post((_, _) => onResult(result));
-            }
-        }
-
-        foreach (var (ticket, number) in outbox.GrantedTurns)
-        {
-            if (_turns.Remove(ticket, out var turn))
-            {
-                turn.Grant(number);
-            }
-        }
-    }
-
-    private string Diagnose(ClientResult result) => result.WasBusy
-        ? "The voters are overloaded. Too many changes are pending (the limits are 65536 changes or 32 MiB in total, and 1024 changes per node), or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
-        : _engine.DescribeUnavailability(_pump.Now);
-
-    private void SendTurn(NodeId to, TurnMessage message)
-    {
-        if (to == _setup.Self.Id)
-        {
-            _pump.Post((engine, now) => engine.OnTurn(now, to, message));
-        }
-        else
-        {
-            _links.Send(to, message);
-            _nodesToFlush.Add(to);
-        }
-    }
-
-    /// <summary>
-    /// Ends a turn, the period in which one caller can read and then write without conflicts. If another node has become the coordinator since the turn was
-    /// granted, the old coordinator lets the turn expire.
-    /// </summary>
-    private void EndTurn(ulong number) => _pump.Post((engine, _) => engine.EndTurn(number));
-
-    private void Deliver(GatedReply gated)
-    {
-        if (gated.Reply is not { } reply)
-        {
-            return;
-        }
-
-        if (gated.To == _setup.Self)
-        {
-            _pump.Post((engine, now) => engine.OnReply(now, _setup.Self.Id, reply), runInline: true);
-        }
-        else
-        {
-            _links.Send(gated.To, reply);
-            _links.Flush(gated.To.Id);
-        }
+        _pump.Post(
+            (engine, now) => engine.OnStoreFailed(
+                now,
+                $"this node does not vote{(condition.IsPermanent ? "" : " until it can write to its store again (it keeps retrying)")}: "
+                + $"{error.Message.TrimEnd('.')}"));
     }
 
     private GossipStateException CreateStoppedException() => new($"A call to the {_role.Name}", GossipNodeState.Stopped);

@@ -10,7 +10,8 @@ namespace Gossip.Node;
 internal sealed record AgreementMessage(ulong Generation, object Body);
 
 /// <summary>Encodes and sends the messages of a register's agreement (consensus) protocol, and decodes received ones. Thread-safe.</summary>
-internal sealed class AgreementLinks(ITransport transport, PumpLinks connections, NodeIdentity identity, NodeInstance self, ViewFeed views, IRegisterFormat format, RegisterRole role)
+internal sealed class AgreementLinks(
+    ITransport transport, PumpLinks connections, NodeIdentity identity, NodeInstance self, ViewFeed views, IRegisterFormat format, RegisterRole role)
 {
     private readonly AgreementFormat _acceptorFormat = new(new ValueFormat(format));
     private readonly ProposalFormat _proposalFormat = new(new ValueFormat(format));
@@ -26,9 +27,12 @@ internal sealed class AgreementLinks(ITransport transport, PumpLinks connections
         return role.FromWire(kind) switch
         {
             MessageKind.AcceptorRequest when _acceptorFormat.TryRead(body, out AcceptorRequest request) => new AgreementMessage(generation, request),
-            MessageKind.AcceptorReply when generation == self.Generation && _acceptorFormat.TryRead(body, out AcceptorReply reply) => new AgreementMessage(generation, reply),
-            MessageKind.Proposal when ProposalFormat.TryRead(body, out Proposal proposal) && proposal.Change.Id.Session.Id == from => new AgreementMessage(generation, proposal),
-            MessageKind.ProposalAnswer when _proposalFormat.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self => new AgreementMessage(generation, answer),
+            MessageKind.AcceptorReply when generation == self.Generation && _acceptorFormat.TryRead(body, out AcceptorReply reply) =>
+                new AgreementMessage(generation, reply),
+            MessageKind.Proposal when ProposalFormat.TryRead(body, out Proposal proposal) && proposal.Change.Id.Session.Id == from =>
+                new AgreementMessage(generation, proposal),
+            MessageKind.ProposalAnswer when _proposalFormat.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self =>
+                new AgreementMessage(generation, answer),
             MessageKind.Turn when TurnFormat.TryRead(body, out var turn) => new AgreementMessage(generation, turn),
             MessageKind.Event when generation == self.Generation => new AgreementMessage(generation, new RegisterEvent(body.ToArray())),
             _ => null,

@@ -33,7 +33,9 @@ internal static class CoordinationRowKeeper
     {
         try
         {
-            var origin = await register.InvokeAsync(static (engine, _) => engine.IsVoter && !engine.Lineage.IsNone ? new RegisterOrigin(engine.Lineage, engine.Configuration!) : null, stopped).ConfigureAwait(false);
+            var origin = await register.InvokeAsync(
+                static (engine, _) => engine.IsVoter && !engine.Lineage.IsNone ? new RegisterOrigin(engine.Lineage, engine.Configuration!) : null,
+                stopped).ConfigureAwait(false);
             if (origin is not null)
             {
                 await table.GetOrAddHiddenRowAsync(CoordinationRow.Write(origin), stopped).ConfigureAwait(false);

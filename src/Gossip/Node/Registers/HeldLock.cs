@@ -4,7 +4,10 @@ using Gossip.Coordination;
 namespace Gossip.Node;
 
 /// <summary>Represents a user's request for a lock and, once the request is granted, the held lock.</summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Users may read its token after the lock has ended.")]
+[SuppressMessage(
+    "Reliability",
+    "CA1001",
+    Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Users may read its token after the lock has ended.")]
 internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
 {
     private readonly TaskCompletionSource<LockUpdate> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);

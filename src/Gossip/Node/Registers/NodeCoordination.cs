@@ -101,7 +101,8 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         {
             try
             {
-                return await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false);
+                return await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).AcquireAsync(name, terms, timeout, cancellationToken)
+                    .ConfigureAwait(false);
             }
             catch (CoordinationUnavailableException) when (timeout == Timeout.InfiniteTimeSpan && Host is null)
             {
@@ -139,7 +140,8 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     }
 
     /// <summary>Gets the register's host on this node, and creates the register if it does not exist.</summary>
-    private async ValueTask<CoordinationHost> GetOrCreateHostAsync(CancellationToken cancellationToken) => (await GetHostAsync(createIfMissing: true, cancellationToken).ConfigureAwait(false))!;
+    private async ValueTask<CoordinationHost> GetOrCreateHostAsync(CancellationToken cancellationToken) =>
+        (await GetHostAsync(createIfMissing: true, cancellationToken).ConfigureAwait(false))!;
 
     /// <summary>Gets the register's host on this node. Returns null if the register does not exist and <paramref name="createIfMissing"/> is false.</summary>
     private async ValueTask<CoordinationHost?> GetHostAsync(bool createIfMissing, CancellationToken cancellationToken)
@@ -159,7 +161,8 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         }
         catch (TableUnavailableException e)
         {
-            throw new CoordinationUnavailableException($"The lock store was not available, because this node needs the table to find the lock store's voters. {e.Message}", mayHaveHappened: false);
+            throw new CoordinationUnavailableException(
+                $"The lock store was not available, because this node needs the table to find the lock store's voters. {e.Message}", mayHaveHappened: false);
         }
     }
 
@@ -201,7 +204,9 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
             }
 
             var origin = FindAnnouncedOrigin();
-            var store = origin is null && _directory is not null && Directory.Exists(StorePath) ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false) : null;
+            var store = origin is null && _directory is not null && Directory.Exists(StorePath)
+                ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false)
+                : null;
             if (store is { Recovered.Count: 0 })
             {
                 await store.DisposeAsync().ConfigureAwait(false);
@@ -252,7 +257,13 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         }
 
         var isFirst = !File.Exists(Path.Combine(_directory, MarkerFileName));
-        var store = await _hosting.OpenStoreAsync(RegisterRole.Coordination.Name, StorePath, isFirst ? tableStoreId : _random.NextGuid(), _random.NextGuid(), _format, cancellationToken).ConfigureAwait(false);
+        var store = await _hosting.OpenStoreAsync(
+            RegisterRole.Coordination.Name,
+            StorePath,
+            isFirst ? tableStoreId : _random.NextGuid(),
+            _random.NextGuid(),
+            _format,
+            cancellationToken).ConfigureAwait(false);
         if (isFirst)
         {
             try
@@ -275,7 +286,9 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         .Select(static peer => new RegisterOrigin(peer.Notice!.Lineage, peer.Notice.Configuration!))
         .MaxBy(static origin => (origin.Lineage.Ordinal, origin.Configuration.Epoch));
 
-    /// <summary>Reads the hidden table row that identifies the register. If the row is missing and <paramref name="createIfMissing"/> is true, creates it.</summary>
+    /// <summary>
+    /// Reads the hidden table row that identifies the register. If the row is missing and <paramref name="createIfMissing"/> is true, creates it.
+    /// </summary>
     private async Task<RegisterOrigin?> FindOriginAsync(bool createIfMissing, CancellationToken cancellationToken)
     {
         var row = await _table.Client.ReadHiddenRowAsync(cancellationToken).ConfigureAwait(false);
@@ -286,7 +299,8 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
 
         if (row is null && createIfMissing)
         {
-            row = await _table.Client.GetOrAddHiddenRowAsync(CoordinationRow.Write(RegisterOrigin.Create(_random.NextGuid(), ChooseVoters())), cancellationToken).ConfigureAwait(false);
+            row = await _table.Client.GetOrAddHiddenRowAsync(
+                CoordinationRow.Write(RegisterOrigin.Create(_random.NextGuid(), ChooseVoters())), cancellationToken).ConfigureAwait(false);
         }
 
         return row is not { } found ? null : CoordinationRow.Read(found.Span) ?? throw new CoordinationUnavailableException(
@@ -298,8 +312,10 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     {
         var (view, self) = (_hosting.Views.Current, _table.Agreement.Setup);
         var candidates = new PeerDirectory(RegisterRole.Table.Facts).Read(view)
-            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true } && view.Find(peer.Id)!.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal))
-            .Select(static peer => new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.Store), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
+            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true }
+                && view.Find(peer.Id)!.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal))
+            .Select(static peer =>
+                new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.Store), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
             .ToList();
         if (self.OffersVote)
         {
@@ -307,6 +323,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         }
 
         return VoterPolicy.Decide(Configuration.Of(0, []), new Dictionary<AcceptorId, VoterState>(), candidates) ?? throw new CoordinationUnavailableException(
-            "No member that votes supports the lock store. Update the members to this version of the library, or start one with TableOptions.Votes.", mayHaveHappened: false);
+            "No member that votes supports the lock store. Update the members to this version of the library, or start one with TableOptions.Votes.",
+            mayHaveHappened: false);
     }
 }

@@ -36,7 +36,13 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// <param name="leaseTime">The duration of the node's lease after a renewal.</param>
     /// <param name="operationTimeout">The timeout of a call to the register.</param>
     /// <param name="time">The clock.</param>
-    public NodeLocks(AgreementHost register, Func<CoordinationChange, byte[]> encode, Action<CoordinationResult> onResult, TimeSpan leaseTime, TimeSpan operationTimeout, TimeProvider time)
+    public NodeLocks(
+        AgreementHost register,
+        Func<CoordinationChange, byte[]> encode,
+        Action<CoordinationResult> onResult,
+        TimeSpan leaseTime,
+        TimeSpan operationTimeout,
+        TimeProvider time)
     {
         (_register, _encode, _onResult, _operationTimeout) = (register, encode, onResult, operationTimeout);
         var setup = register.Setup;
@@ -54,7 +60,8 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// Whether the node's lease is valid now and still belongs to the given <see cref="LeaseValidity.LeaseEpoch"/>. A new series begins each time the node
     /// loses its locks, so a later renewal cannot revive them.
     /// </summary>
-    public bool IsLeaseValid(int series) => _agent.Validity is { } lease && lease.LeaseEpoch == series && lease.GetRemaining(_register.Clock.Now) > TimeSpan.Zero;
+    public bool IsLeaseValid(int series) =>
+        _agent.Validity is { } lease && lease.LeaseEpoch == series && lease.GetRemaining(_register.Clock.Now) > TimeSpan.Zero;
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
@@ -69,7 +76,9 @@ internal sealed class NodeLocks : IAsyncDisposable
             }
 
             var now = _register.Clock.Now;
-            var deadline = acquireTimeout == Timeout.InfiniteTimeSpan ? long.MaxValue : now.Ticks + Math.Min((acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout).Ticks, long.MaxValue / 2);
+            var deadline = acquireTimeout == Timeout.InfiniteTimeSpan
+                ? long.MaxValue
+                : now.Ticks + Math.Min((acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout).Ticks, long.MaxValue / 2);
             pending.RequestId = _agent.Request(now, name, terms, waits: acquireTimeout != TimeSpan.Zero, deadline);
             _locks.Add(pending.RequestId, pending);
         });
@@ -83,8 +92,13 @@ internal sealed class NodeLocks : IAsyncDisposable
                 { Outcome: CoordinationOutcome.Refused } => null,
                 { Outcome: CoordinationOutcome.PermitsMismatch } => throw new LockTermsException(name, terms.Permits, (int)answer.Number),
                 { Outcome: CoordinationOutcome.Full } => throw new CoordinationLimitException(
-                    "The size of the lock store in bytes", answer.Number, CoordinationLimits.MaxBytes, "Delete entries of the store, or let fewer requests wait at the same time."),
-                _ => throw new CoordinationUnavailableException($"The nodes that keep the locks (the voters) do not support this kind of request for the lock '{name}'. Update all nodes to the library version that this node runs.", mayHaveHappened: false),
+                    "The size of the lock store in bytes",
+                    answer.Number,
+                    CoordinationLimits.MaxBytes,
+                    "Delete entries of the store, or let fewer requests wait at the same time."),
+                _ => throw new CoordinationUnavailableException(
+                    $"The nodes that keep the locks (the voters) do not support this kind of request for the lock '{name}'. "
+                    + "Update all nodes to the library version that this node runs.", mayHaveHappened: false),
             };
         }
         catch (OperationCanceledException)
@@ -105,7 +119,8 @@ internal sealed class NodeLocks : IAsyncDisposable
         if (!await _register.WaitAsync(confirmed.Task, cancellationToken).ConfigureAwait(false))
         {
             throw held.IsHeld
-                ? new CoordinationUnavailableException($"The lock '{held.Name}' could not be confirmed, because no majority answered in time. It is still held.", mayHaveHappened: false)
+                ? new CoordinationUnavailableException(
+                    $"The lock '{held.Name}' could not be confirmed, because no majority answered in time. It is still held.", mayHaveHappened: false)
                 : new LockLostException(held.Name, "it was released, or its lease was not renewed in time.");
         }
     }

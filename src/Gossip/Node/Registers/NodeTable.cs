@@ -23,12 +23,16 @@ internal sealed class NodeTable : IAsyncDisposable
     /// </param>
     /// <param name="random">Generates the id of the local storage and the random seed of the consensus engine.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
-    public static async Task<NodeTable> OpenAsync(RegisterHosting hosting, bool usesDevelopmentDefaults, SeededRandom random, CancellationToken cancellationToken)
+    public static async Task<NodeTable> OpenAsync(
+        RegisterHosting hosting, bool usesDevelopmentDefaults, SeededRandom random, CancellationToken cancellationToken)
     {
         var table = hosting.Options.Table!;
-        var bootstrap = hosting.Options.Client ? BootstrapPlan.Never : CreateBootstrapPlan(hosting.Options, table, hosting.Identity.Endpoint, usesDevelopmentDefaults); // throws before the directory is locked
+        var bootstrap = hosting.Options.Client
+            ? BootstrapPlan.Never
+            : CreateBootstrapPlan(hosting.Options, table, hosting.Identity.Endpoint, usesDevelopmentDefaults); // throws before the directory is locked
         var id = random.NextGuid();
-        var store = await hosting.OpenStoreAsync(RegisterRole.Table.Name, table.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
+        var store = await hosting.OpenStoreAsync(RegisterRole.Table.Name, table.DataDirectory, id, id, TableFormat.Instance, cancellationToken)
+            .ConfigureAwait(false);
         var agreement = hosting.CreateHost(RegisterRole.Table, hosting.CreateSetup(store, TableFormat.Instance, bootstrap, random.NextUInt64()), store);
         return new NodeTable(agreement, new TableClient(agreement, hosting.Facts, table, hosting.Time, hosting.Stopped));
     }
@@ -38,13 +42,15 @@ internal sealed class NodeTable : IAsyncDisposable
     private static BootstrapPlan CreateBootstrapPlan(GossipOptions options, TableOptions table, in NodeEndpoint advertised, bool usesDevelopmentDefaults) =>
         table.GetEffectiveFounding(advertised.IsLoopback, options.Seeds.Count > 0 || options.HasSeedProviders) switch
         {
-            TableFounding.Single => new BootstrapPlan(usesDevelopmentDefaults && table.Founding != TableFounding.Single ? BootstrapKind.Developer : BootstrapKind.Alone, [])
+            TableFounding.Single => new BootstrapPlan(
+                usesDevelopmentDefaults && table.Founding != TableFounding.Single ? BootstrapKind.Developer : BootstrapKind.Alone, [])
             {
                 Seeds = [.. options.Seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed)) is { } endpoint ? endpoint.ToString() : seed)],
             },
             TableFounding.Expect when table.InitialNodes > 0 => new BootstrapPlan(BootstrapKind.Expected, [], table.InitialNodes, table.InitialNodes),
             TableFounding.Expect => new BootstrapPlan(BootstrapKind.Expected, [], table.Expect, table.ExpectOf),
-            TableFounding.Seeds => CreatePlanFromSeeds([.. options.Seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed))!.Value)], advertised, table.Votes),
+            TableFounding.Seeds =>
+                CreatePlanFromSeeds([.. options.Seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed))!.Value)], advertised, table.Votes),
             _ => BootstrapPlan.Never,
         };
 
@@ -54,9 +60,12 @@ internal sealed class NodeTable : IAsyncDisposable
     /// </summary>
     private static BootstrapPlan CreatePlanFromSeeds(ImmutableArray<NodeEndpoint> seeds, NodeEndpoint advertised, bool votes)
     {
-        var useSeedsAsGiven = !votes || seeds.Length == 0 || seeds.Length == Configuration.MaxBootstrapNodes || seeds.Any(seed => seed.SharesAddressWith(advertised));
+        var useSeedsAsGiven = !votes || seeds.Length == 0 || seeds.Length == Configuration.MaxBootstrapNodes
+            || seeds.Any(seed => seed.SharesAddressWith(advertised));
         var self = advertised.HasSocket && seeds.Any(seed => seed.HasSocket) ? advertised.SocketPart : advertised.Web is null ? advertised : advertised.WebPart;
-        return useSeedsAsGiven ? new BootstrapPlan(BootstrapKind.Listed, seeds) : new BootstrapPlan(BootstrapKind.Listed, [.. seeds, self]) { IsInferred = true };
+        return useSeedsAsGiven
+            ? new BootstrapPlan(BootstrapKind.Listed, seeds)
+            : new BootstrapPlan(BootstrapKind.Listed, [.. seeds, self]) { IsInferred = true };
     }
 
     /// <summary>Gets the endpoint of an address, or null if the address is a name that would have to be resolved.</summary>

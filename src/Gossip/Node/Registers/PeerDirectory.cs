@@ -42,7 +42,9 @@ internal sealed class PeerDirectory(RegisterFacts keys)
     {
         var notice = previousMember is not null && ReferenceEquals(previousMember.SystemFacts, member.SystemFacts) ? previousPeer!.Notice : Decode(member);
         var presence = member.IsPresent ? PeerPresence.Present : member.State == MemberState.Left ? PeerPresence.Left : PeerPresence.Dead;
-        var height = member.SystemFacts.TryGetValue(keys.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue ? (long)version : 0;
+        var height = member.SystemFacts.TryGetValue(keys.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue
+            ? (long)version
+            : 0;
         return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height);
     }
 

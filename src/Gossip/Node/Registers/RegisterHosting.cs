@@ -32,7 +32,8 @@ internal sealed record RegisterHosting(
     /// <param name="openingId">A random id that records which process opened the store last. See <see cref="StoreIdentity.OpenToken"/>.</param>
     /// <param name="format">Decodes the stored values.</param>
     /// <param name="cancellationToken">Cancels the wait for another process that has the files open.</param>
-    public async Task<IAcceptorStore> OpenStoreAsync(string register, string? directory, Guid newStoreId, Guid openingId, IRegisterFormat format, CancellationToken cancellationToken)
+    public async Task<IAcceptorStore> OpenStoreAsync(
+        string register, string? directory, Guid newStoreId, Guid openingId, IRegisterFormat format, CancellationToken cancellationToken)
     {
         if (directory is null || Options.Client)
         {
@@ -40,7 +41,10 @@ internal sealed record RegisterHosting(
         }
 
         var (path, self) = (Path.GetFullPath(directory), Identity.Instance.Id);
-        var store = await SharingViolation.RetryAsync(() => DirectoryStore.Open(path, self, newStoreId, new ValueFormat(format), label: StoreOwner.CreateLabel(Options), openToken: openingId), Time, cancellationToken).ConfigureAwait(false);
+        var store = await SharingViolation.RetryAsync(
+            () => DirectoryStore.Open(path, self, newStoreId, new ValueFormat(format), label: StoreOwner.CreateLabel(Options), openToken: openingId),
+            Time,
+            cancellationToken).ConfigureAwait(false);
         AgreementLog.StoreOpened(Logger, register, path);
         if (!store.IsSafeFromPowerLoss && register == RegisterRole.Table.Name) // warn only once: the lock store uses the same data directory
         {
@@ -75,6 +79,9 @@ internal sealed record RegisterHosting(
     };
 
     /// <summary>Creates the host of a register. Nothing is sent before it is started.</summary>
-    public AgreementHost CreateHost(RegisterRole role, AgreementSetup setup, IAcceptorStore store, IRegisterExtension? extension = null) =>
-        new(role, setup, store, new AgreementLinks(Transport, Pump.Links, Identity, setup.Self, Views, setup.Format, role), Facts, Views, Time, Logger, extension) { Instruments = Instruments };
+    public AgreementHost CreateHost(RegisterRole role, AgreementSetup setup, IAcceptorStore store, IRegisterExtension? extension = null)
+    {
+        var links = new AgreementLinks(Transport, Pump.Links, Identity, setup.Self, Views, setup.Format, role);
+        return new(role, setup, store, links, Facts, Views, Time, Logger, extension) { Instruments = Instruments };
+    }
 }

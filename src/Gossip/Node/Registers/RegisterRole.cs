@@ -18,7 +18,11 @@ namespace Gossip.Node;
 /// Creates the exception for a node that still uses a register that the other members have replaced. Its argument is the message.
 /// </param>
 internal sealed record RegisterRole(
-    string Name, RegisterFacts Facts, MessageKind FirstMessageKind, Func<string, bool, GossipException> CreateUnavailableException, Func<string, GossipException> CreateSupersededException)
+    string Name,
+    RegisterFacts Facts,
+    MessageKind FirstMessageKind,
+    Func<string, bool, GossipException> CreateUnavailableException,
+    Func<string, GossipException> CreateSupersededException)
 {
     /// <summary>
     /// The height (version number) of the lock store is announced only when it reaches the next multiple of this number. Announcing each height would cause
@@ -38,7 +42,8 @@ internal sealed record RegisterRole(
         new RegisterFacts("coordination", "coordination.version", CoordinationHeightStep),
         MessageKind.CoordinationRequest,
         static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
-        static message => new CoordinationUnavailableException($"{message} Stop this node, remove its data directory, and start it again.", mayHaveHappened: false));
+        static message =>
+            new CoordinationUnavailableException($"{message} Stop this node, remove its data directory, and start it again.", mayHaveHappened: false));
 
     /// <summary>Converts a general message kind, such as <see cref="MessageKind.AcceptorRequest"/>, to the kind that this register sends.</summary>
     public MessageKind ToWire(MessageKind kind) => kind - MessageKind.AcceptorRequest + FirstMessageKind;

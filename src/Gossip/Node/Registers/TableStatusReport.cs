@@ -29,7 +29,8 @@ internal static class TableStatusReport
     {
         var peers = engine.Peers;
         return peers.Values.All(static peer => peer.IsPresent) && (engine.Configuration is { } configuration
-            ? configuration.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
+            ? configuration.Acceptors.All(voter =>
+                engine.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
             : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
     }
 
@@ -43,7 +44,8 @@ internal static class TableStatusReport
 
         // A voter is identified by its node and its storage. A restarted node may have new storage, and its notice then says nothing about the listed voter.
         var peer = engine.Peers.GetValueOrDefault(voter.Node);
-        return new TableAcceptor(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
+        return new TableAcceptor(
+            voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
     }
 
     private static int? KnownVersion(AgreementEngine engine, ClusterView view)
@@ -51,7 +53,8 @@ internal static class TableStatusReport
         var known = engine.Known is { State: TableState table, Lineage.IsNone: false } ? table.Version.Number : (int?)null;
         foreach (var member in view.Members)
         {
-            if (member.SystemFacts.TryGetValue(TableFacts.Version, out MetadataValue value) && value.TryGet(out ulong reported) && reported <= int.MaxValue && !(known >= (int)reported))
+            if (member.SystemFacts.TryGetValue(TableFacts.Version, out MetadataValue value) && value.TryGet(out ulong reported) && reported <= int.MaxValue
+                && !(known >= (int)reported))
             {
                 known = (int)reported;
             }

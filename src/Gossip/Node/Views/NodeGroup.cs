@@ -30,7 +30,8 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
     private readonly Task _watching;
     private ImmutableSortedDictionary<NodeId, GroupMember<TData>> _members = ImmutableSortedDictionary<NodeId, GroupMember<TData>>.Empty;
 
-    internal NodeGroup(ViewFeed views, Predicate<ClusterMember> belongs, Func<ClusterMember, TData> added, Action<ClusterMember, TData>? removed, ILogger logger)
+    internal NodeGroup(
+        ViewFeed views, Predicate<ClusterMember> belongs, Func<ClusterMember, TData> added, Action<ClusterMember, TData>? removed, ILogger logger)
     {
         (_belongs, _added, _removed, _logger) = (belongs, added, removed, logger);
         ApplyView(views.Current); // so that the group already contains the present members

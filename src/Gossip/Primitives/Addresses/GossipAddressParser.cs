@@ -39,7 +39,8 @@ internal static class GossipAddressParser
     /// Creates the message for an invalid address. It quotes only the start of the text, because a user may pass the content of a file by mistake.
     /// </summary>
     public static string FormatError(string? text, string problem, AddressUse use = AddressUse.Dial) =>
-        $"'{UntrustedText.Clean(text, UntrustedText.MaxQuoted)}' is not a valid address: {UntrustedText.Clean(problem)}. {HostExamples}{(use == AddressUse.Dial ? DialExamples : "")}.";
+        $"'{UntrustedText.Clean(text, UntrustedText.MaxQuoted)}' is not a valid address: {UntrustedText.Clean(problem)}. "
+        + $"{HostExamples}{(use == AddressUse.Dial ? DialExamples : "")}.";
 
     public static bool TryParse(
         string? text, AddressUse use, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
@@ -91,7 +92,8 @@ internal static class GossipAddressParser
             if (use == AddressUse.Bind && (host is "" or "*" or "+" || (portText is null && host.All(char.IsAsciiDigit))))
             {
                 var suggestedPort = portText ?? (host is "" or "*" or "+" ? $"{GossipAddress.DefaultPort}" : host);
-                problem = $"it has no host; write 0.0.0.0:{suggestedPort} for all addresses of this machine, or 127.0.0.1:{suggestedPort} for this machine only";
+                problem =
+                    $"it has no host; write 0.0.0.0:{suggestedPort} for all addresses of this machine, or 127.0.0.1:{suggestedPort} for this machine only";
             }
 
             return false;
@@ -114,7 +116,8 @@ internal static class GossipAddressParser
         string[] parts = text.Split(AddressSeparator, StringSplitOptions.TrimEntries);
         if (parts.Length != 2 || IsUrl(parts[0]) == IsUrl(parts[1]))
         {
-            problem = "'|' joins the socket address and the URL of one node, as in 10.0.0.4:11511|wss://node-1.example/gossip; write other nodes as separate addresses";
+            problem = "'|' joins the socket address and the URL of one node, as in 10.0.0.4:11511|wss://node-1.example/gossip; "
+                + "write other nodes as separate addresses";
             return false;
         }
 

@@ -109,7 +109,8 @@ internal static class HostAndPort
         var isAddressWithoutPort = IsIpv6(text);
         var hasPort = IsIpv6(front) && last.All(char.IsAsciiDigit);
         (host, port) = hasPort ? ($"[{front}]", last) : ($"[{text}]", null);
-        problem = isAddressWithoutPort && hasPort ? $"its last group can be a port or a part of the IPv6 address; write [{front}]:{last} or [{text}]:{GossipAddress.DefaultPort}"
+        problem = isAddressWithoutPort && hasPort
+            ? $"its last group can be a port or a part of the IPv6 address; write [{front}]:{last} or [{text}]:{GossipAddress.DefaultPort}"
             : isAddressWithoutPort || hasPort ? null
             : $"it has more than one ':', but is not an IPv6 address; write an IPv6 address and its port as in [::1]:{GossipAddress.DefaultPort}";
         return problem is null;

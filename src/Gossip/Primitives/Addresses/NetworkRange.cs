@@ -21,14 +21,18 @@ internal readonly record struct NetworkRange(Bits128 Prefix, Bits128 Mask)
     {
         var input = text.AsSpan().Trim();
         var slash = input.IndexOf('/');
-        if (!IPAddress.TryParse(slash < 0 ? input : input[..slash], out var address) || address is { AddressFamily: AddressFamily.InterNetworkV6, ScopeId: not 0 })
+        if (!IPAddress.TryParse(slash < 0 ? input : input[..slash], out var address)
+            || address is { AddressFamily: AddressFamily.InterNetworkV6, ScopeId: not 0 })
         {
-            throw new GossipAddressException($"'{text}' is not a network. Write it as 10.0.0.0/8, fd00::/8 or a single address, without a host name or a zone.");
+            throw new GossipAddressException(
+                $"'{text}' is not a network. Write it as 10.0.0.0/8, fd00::/8 or a single address, without a host name or a zone.");
         }
 
         if (slash < 0 && SuggestCidr(address, input) is { } network)
         {
-            throw new GossipAddressException($"'{text}' looks like a network, but has no prefix length. Write {network} for the network, or {address}/{address.GetAddressBytes().Length * 8} for the single address.");
+            throw new GossipAddressException(
+                $"'{text}' looks like a network, but has no prefix length. "
+                + $"Write {network} for the network, or {address}/{address.GetAddressBytes().Length * 8} for the single address.");
         }
 
         if (slash >= 0 && address.AddressFamily == AddressFamily.InterNetwork && address.ToString() != PadToFourOctets(input[..slash]))
@@ -47,7 +51,9 @@ internal readonly record struct NetworkRange(Bits128 Prefix, Bits128 Mask)
         UInt128 bits = NodeEndpoint.From(address, 0).Address;
         return (bits & mask) == bits
             ? new NetworkRange(bits, mask)
-            : throw new GossipAddressException($"'{text}' is not a network, because it has bits set after its {length}-bit prefix. Write {new NodeEndpoint(bits & mask, 0).ToIPAddress()}/{length} for the network, or {address} for the single address.");
+            : throw new GossipAddressException(
+                $"'{text}' is not a network, because it has bits set after its {length}-bit prefix. "
+                + $"Write {new NodeEndpoint(bits & mask, 0).ToIPAddress()}/{length} for the network, or {address} for the single address.");
     }
 
     /// <summary>
@@ -58,7 +64,9 @@ internal readonly record struct NetworkRange(Bits128 Prefix, Bits128 Mask)
     {
         if (address.AddressFamily == AddressFamily.InterNetworkV6)
         {
-            return input.EndsWith("::") ? string.Create(CultureInfo.InvariantCulture, $"{address}/{16 * input.ToString().Split(':', StringSplitOptions.RemoveEmptyEntries).Length}") : null;
+            return input.EndsWith("::")
+                ? string.Create(CultureInfo.InvariantCulture, $"{address}/{16 * input.ToString().Split(':', StringSplitOptions.RemoveEmptyEntries).Length}")
+                : null;
         }
 
         var parts = input.ToString().TrimEnd('.').Split('.').ToList();
@@ -67,7 +75,9 @@ internal readonly record struct NetworkRange(Bits128 Prefix, Bits128 Mask)
             parts.RemoveAt(parts.Count - 1);
         }
 
-        return parts.Count == 4 ? null : string.Create(CultureInfo.InvariantCulture, $"{string.Join('.', parts.Concat(["0", "0", "0", "0"]).Take(4))}/{8 * parts.Count}");
+        return parts.Count == 4
+            ? null
+            : string.Create(CultureInfo.InvariantCulture, $"{string.Join('.', parts.Concat(["0", "0", "0", "0"]).Take(4))}/{8 * parts.Count}");
     }
 
     /// <summary>

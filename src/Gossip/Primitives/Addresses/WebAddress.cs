@@ -56,7 +56,8 @@ internal sealed record WebAddress
     public bool TryWithHostAndPort(string host, ushort port, [NotNullWhen(true)] out WebAddress? result)
     {
         result = null;
-        return port != 0 && HostAndPort.CheckName(host) is null && TryParse(string.Create(CultureInfo.InvariantCulture, $"{Uri.Scheme}://{host}:{port}{Uri.AbsolutePath}"), out result, out _);
+        return port != 0 && HostAndPort.CheckName(host) is null
+            && TryParse(string.Create(CultureInfo.InvariantCulture, $"{Uri.Scheme}://{host}:{port}{Uri.AbsolutePath}"), out result, out _);
     }
 
     public bool Equals(WebAddress? other) => other is not null && string.Equals(Text, other.Text, StringComparison.Ordinal);

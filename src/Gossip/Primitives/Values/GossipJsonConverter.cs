@@ -41,7 +41,10 @@ public sealed class GossipJsonConverter : JsonConverterFactory
                 return default;
             }
 
-            return Parse(reader.TokenType == JsonTokenType.String ? reader.GetString()! : throw new JsonException($"Expected a JSON string for {typeof(T)}, but found {reader.TokenType}."));
+            return Parse(
+                reader.TokenType == JsonTokenType.String
+                    ? reader.GetString()!
+                    : throw new JsonException($"Expected a JSON string for {typeof(T)}, but found {reader.TokenType}."));
         }
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString());

@@ -6,7 +6,8 @@ namespace Gossip;
 public sealed class MetadataTypeException : GossipException
 {
     internal MetadataTypeException(MetadataValue value, Type requested)
-        : base($"The metadata value {UntrustedText.Clean(value.ToString(), UntrustedText.MaxQuoted)} of kind {value.Kind} cannot be read as {requested.Name} without loss. "
+        : base($"The metadata value {UntrustedText.Clean(value.ToString(), UntrustedText.MaxQuoted)} of kind {value.Kind} cannot be read as {requested.Name} "
+            + "without loss. "
             + "Read it as its own kind, or convert it with TryConvert or ConvertOr.")
     {
         Kind = value.Kind;

@@ -90,9 +90,13 @@ internal sealed class MetadataValueJsonConverter : JsonConverter<MetadataValue>
                         case UInt64Name:
                             return property.Value.GetUInt64();
                         case DoubleName:
-                            return ((MetadataValue)property.Value.GetString()!).TryConvert<double>(out var special) ? special : throw new FormatException("the text is not a number");
+                            return ((MetadataValue)property.Value.GetString()!).TryConvert<double>(out var special)
+                                ? special
+                                : throw new FormatException("the text is not a number");
                         case TimeName:
-                            return TimeText.TryParse(property.Value.GetString()!, out var time) ? time : throw new FormatException("the text is not a valid time");
+                            return TimeText.TryParse(property.Value.GetString()!, out var time)
+                                ? time
+                                : throw new FormatException("the text is not a valid time");
                         case BytesName:
                             return property.Value.GetBytesFromBase64();
                         case UnknownName:

@@ -60,7 +60,11 @@ internal static partial class TextValue
 
     /// <summary>Gets the entries of a configuration list, given either as numbered keys or as one value with separators.</summary>
     public static IEnumerable<string> SplitList(IConfiguration list, bool commasOnly = false) =>
-        list.GetChildren().Select(static entry => entry.Value).Prepend((list as IConfigurationSection)?.Value).OfType<string>().SelectMany(value => SplitList(value, commasOnly));
+        list.GetChildren()
+            .Select(static entry => entry.Value)
+            .Prepend((list as IConfigurationSection)?.Value)
+            .OfType<string>()
+            .SelectMany(value => SplitList(value, commasOnly));
 
     public static bool TryParseBoolean(string text, out bool flag)
     {
@@ -84,7 +88,8 @@ internal static partial class TextValue
         var digits = text.AsSpan().TrimEnd("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ");
         var unit = text[digits.Length..];
         var seconds = unit.Length == 0 ? 1 : Units.FirstOrDefault(known => known.Unit.Equals(unit, StringComparison.OrdinalIgnoreCase)).Seconds;
-        if (seconds == 0 || !double.TryParse(digits, NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture, out var number)
+        if (seconds == 0
+            || !double.TryParse(digits, NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture, out var number)
             || !double.IsFinite(number) || number * seconds > TimeSpan.MaxValue.TotalSeconds / 2)
         {
             return false;
@@ -103,6 +108,7 @@ internal static partial class TextValue
     /// <summary>
     /// Matches a variable. In the form <c>$NAME</c>, without brackets, the name must be in capitals, because other texts may contain a '$' as well.
     /// </summary>
-    [GeneratedRegex(@"\$[A-Z_][A-Z0-9_]{0,99}\b|\$\{\w[^}]{0,99}\}|\$\(\w{1,99}\)|%[A-Za-z_]\w{0,99}%", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(
+        @"\$[A-Z_][A-Z0-9_]{0,99}\b|\$\{\w[^}]{0,99}\}|\$\(\w{1,99}\)|%[A-Za-z_]\w{0,99}%", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 1000)]
     private static partial Regex VariablePattern();
 }

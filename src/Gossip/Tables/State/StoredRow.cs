@@ -10,7 +10,8 @@ internal sealed record StoredRow(ReadOnlyMemory<byte> Value, long Stamp, bool Is
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
     public bool Equals(StoredRow? other) =>
-        other is not null && Stamp == other.Stamp && IsTerminal == other.IsTerminal && Value.Span.SequenceEqual(other.Value.Span) && Unknown.Span.SequenceEqual(other.Unknown.Span);
+        other is not null && Stamp == other.Stamp && IsTerminal == other.IsTerminal && Value.Span.SequenceEqual(other.Value.Span)
+            && Unknown.Span.SequenceEqual(other.Unknown.Span);
 
     public override int GetHashCode() => Stamp.GetHashCode();
 }

@@ -19,7 +19,8 @@ internal static class TableChecks
         }
         catch (EncoderFallbackException e)
         {
-            throw new ArgumentException("The key is not valid Unicode text, because it contains half of a surrogate pair. Use whole characters.", nameof(key), e);
+            throw new ArgumentException(
+                "The key is not valid Unicode text, because it contains half of a surrogate pair. Use whole characters.", nameof(key), e);
         }
 
         // Invalid UTF-8 is decoded as U+FFFD, so nodes treat a received key that contains this character as damaged.
@@ -44,7 +45,11 @@ internal static class TableChecks
     {
         if (value.Length > TableLimits.MaxRowBytes)
         {
-            throw new TableLimitException("The row's size in bytes", value.Length, TableLimits.MaxRowBytes, "Store less in the row. The table is for small data on which all members must agree.");
+            throw new TableLimitException(
+                "The row's size in bytes",
+                value.Length,
+                TableLimits.MaxRowBytes,
+                "Store less in the row. The table is for small data on which all members must agree.");
         }
     }
 }

@@ -98,7 +98,9 @@ internal sealed class TableFormat : IRegisterFormat
         }
 
         isValid &= size <= TableLimits.MaxBytes;
-        state = isValid ? new TableState { Version = fields.Version, Rows = builder.ToImmutable(), SizeInBytes = (int)size, Unknown = fields.Unknown.Encoded } : TableState.Empty;
+        state = isValid
+            ? new TableState { Version = fields.Version, Rows = builder.ToImmutable(), SizeInBytes = (int)size, Unknown = fields.Unknown.Encoded }
+            : TableState.Empty;
         return isValid;
     }
 
@@ -226,7 +228,8 @@ internal sealed class TableFormat : IRegisterFormat
         }
 
         // A key with invalid UTF-8 is decoded with U+FFFD in it, so re-encoding it would give a different key.
-        var isValid = !reader.Malformed && stamp <= long.MaxValue && value.Length <= TableLimits.MaxRowBytes && !key.Contains('\uFFFD', StringComparison.Ordinal);
+        var isValid = !reader.Malformed && stamp <= long.MaxValue && value.Length <= TableLimits.MaxRowBytes
+            && !key.Contains('\uFFFD', StringComparison.Ordinal);
         if (isValid)
         {
             rows.Add((key, new StoredRow(value.ToArray(), (long)stamp, isTerminal) { Unknown = unknown.Encoded }));

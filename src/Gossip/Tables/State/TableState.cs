@@ -78,7 +78,8 @@ internal sealed class TableState : IRegisterState
     {
         var highest = above <= int.MaxValue ? Math.Max(above, Version.Number) : Version.Number; // ignores a reported version that no table can reach
         var number = (int)Math.Min(highest + SuccessorJump, int.MaxValue);
-        return TableFormat.Encode(new RestoreTable(new TableVersion(number, Version.Stamp + (number - Version.Number)), [.. Rows.Select(row => (row.Key, row.Value))]) { Unknown = Unknown });
+        var version = new TableVersion(number, Version.Stamp + (number - Version.Number));
+        return TableFormat.Encode(new RestoreTable(version, [.. Rows.Select(row => (row.Key, row.Value))]) { Unknown = Unknown });
     }
 
     private TableState Restore(RestoreTable restore, out TableOutcome outcome)
@@ -86,7 +87,9 @@ internal sealed class TableState : IRegisterState
         var rows = Rows.SetItems(restore.Rows.Select(row => KeyValuePair.Create(row.Key, row.Row)));
         var bytes = rows.Sum(row => (long)SizeOf(row.Key, row.Value.Value));
         outcome = Version != default || !Rows.IsEmpty ? TableOutcome.Conflict : bytes > TableLimits.MaxBytes ? TableOutcome.Full : TableOutcome.Done;
-        return outcome == TableOutcome.Done ? new TableState { Version = restore.Version, Rows = rows, SizeInBytes = (int)bytes, Unknown = restore.Unknown } : this;
+        return outcome == TableOutcome.Done
+            ? new TableState { Version = restore.Version, Rows = rows, SizeInBytes = (int)bytes, Unknown = restore.Unknown }
+            : this;
     }
 
     private TableState Insert(InsertRow insert, out TableOutcome outcome)
@@ -157,11 +160,19 @@ internal sealed class TableState : IRegisterState
         return this;
     }
 
-    private TableState Commit(ImmutableSortedDictionary<string, StoredRow> rows, int bytes, int floor, IReadOnlyCollection<string> changedKeys, out TableOutcome outcome)
+    private TableState Commit(
+        ImmutableSortedDictionary<string, StoredRow> rows, int bytes, int floor, IReadOnlyCollection<string> changedKeys, out TableOutcome outcome)
     {
         outcome = TableOutcome.Done;
         var number = Version.Number == int.MaxValue ? int.MaxValue : Version.Number + 1;
         var stamp = Version.Stamp + 1;
-        return new TableState { Version = new TableVersion(Math.Max(number, floor), stamp), Rows = rows, SizeInBytes = bytes, Unknown = Unknown, RecentKeys = RecentKeys.Add(changedKeys, stamp) };
+        return new TableState
+        {
+            Version = new TableVersion(Math.Max(number, floor), stamp),
+            Rows = rows,
+            SizeInBytes = bytes,
+            Unknown = Unknown,
+            RecentKeys = RecentKeys.Add(changedKeys, stamp),
+        };
     }
 }

@@ -24,7 +24,8 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
         if (!_stop.IsCancellationRequested && !network.ShouldDropDatagram() && network.Route(this, to)?._sink is { } sink)
         {
             network.CountSent();
-            ThreadPool.UnsafeQueueUserWorkItem(static work => work.Item1.Deliver(work.sink, work.copy), (this, sink, copy: packet.ToArray()), preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(
+                static work => work.Item1.Deliver(work.sink, work.copy), (this, sink, copy: packet.ToArray()), preferLocal: false);
         }
 
         return true; // a sender does not learn that the network dropped its datagram
@@ -170,7 +171,9 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
     {
         var error = network.IsCut(endpoint, to) ? SocketError.HostUnreachable : SocketError.ConnectionRefused;
         ThreadPool.UnsafeQueueUserWorkItem(
-            static work => work._sink?.OnFrameUndeliverable(work.to, work.packet, new SocketException((int)work.error)), (_sink, to, packet, error), preferLocal: false);
+            static work => work._sink?.OnFrameUndeliverable(work.to, work.packet, new SocketException((int)work.error)),
+            (_sink, to, packet, error),
+            preferLocal: false);
     }
 
     private InMemoryConnection[] Snapshot()

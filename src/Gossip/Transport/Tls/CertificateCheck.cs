@@ -25,7 +25,8 @@ internal sealed class CertificateCheck(TlsOptions options)
     /// </summary>
     public X509ChainPolicy CreateChainPolicy(TlsCredentials credentials)
     {
-        var policy = new X509ChainPolicy { RevocationMode = options.RevocationMode, UrlRetrievalTimeout = RetrievalTimeout, DisableCertificateDownloads = true };
+        var policy =
+            new X509ChainPolicy { RevocationMode = options.RevocationMode, UrlRetrievalTimeout = RetrievalTimeout, DisableCertificateDownloads = true };
         if (credentials.Authorities.Count > 0)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
@@ -107,7 +108,8 @@ internal sealed class CertificateCheck(TlsOptions options)
                 {
                     names.ReadEncodedValue();
                 }
-                else if (names.ReadCharacterString(UniversalTagNumber.IA5String, UriTag) is var uri && uri.StartsWith(NodePrefix, StringComparison.OrdinalIgnoreCase))
+                else if (names.ReadCharacterString(UniversalTagNumber.IA5String, UriTag) is var uri
+                    && uri.StartsWith(NodePrefix, StringComparison.OrdinalIgnoreCase))
                 {
                     nodes.Add(NodeId.TryParse(uri[NodePrefix.Length..], null, out var node) ? node : default);
                 }
@@ -122,7 +124,8 @@ internal sealed class CertificateCheck(TlsOptions options)
     /// </summary>
     private static TlsVerdict Check(X509Chain? chain)
     {
-        var allFlags = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (sum, status) => sum | status.Status) ?? X509ChainStatusFlags.PartialChain;
+        var allFlags = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (sum, status) => sum | status.Status)
+            ?? X509ChainStatusFlags.PartialChain;
         return Has(X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid) ? TlsVerdict.Untrusted
             : Has(X509ChainStatusFlags.Revoked) ? TlsVerdict.Revoked
             : Has(X509ChainStatusFlags.NotValidForUsage) ? TlsVerdict.WrongUsage

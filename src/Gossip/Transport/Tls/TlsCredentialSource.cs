@@ -56,7 +56,8 @@ internal sealed class TlsCredentialSource
             if (fingerprint != _lastFingerprint)
             {
                 _current = TlsCredentials.Load(material, _options.Password);
-                TlsLog.CertificateChanged(_logger, _current.CertificateContext?.TargetCertificate.Subject, _current.CertificateContext?.TargetCertificate.NotAfter);
+                TlsLog.CertificateChanged(
+                    _logger, _current.CertificateContext?.TargetCertificate.Subject, _current.CertificateContext?.TargetCertificate.NotAfter);
             }
         }
         catch (Exception e) // the user's selector callbacks can throw anything

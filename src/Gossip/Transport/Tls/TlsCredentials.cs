@@ -6,7 +6,9 @@ using System.Text;
 namespace Gossip.Transport;
 
 /// <summary>The certificates of a node, and the authorities that it trusts.</summary>
-/// <param name="CertificateContext">The certificate of the node with its intermediate certificates; null for a node that only dials and has no certificate.</param>
+/// <param name="CertificateContext">
+/// The certificate of the node with its intermediate certificates; null for a node that only dials and has no certificate.
+/// </param>
 /// <param name="Authorities">The trusted authorities; empty if the platform's authorities are used.</param>
 internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateContext, X509Certificate2Collection Authorities)
 {
@@ -16,10 +18,14 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
     public static TlsCredentials Load(TlsMaterial material, string? password)
     {
         X509Certificate2Collection intermediates = [];
-        var leaf = material.Certificate ?? (material.CertificateFile is { } file ? ReadOption(nameof(TlsOptions.CertificateFile), () => Read(file, material.KeyFile, password, intermediates)) : null);
+        var leaf = material.Certificate
+            ?? (material.CertificateFile is { } file
+                ? ReadOption(nameof(TlsOptions.CertificateFile), () => Read(file, material.KeyFile, password, intermediates))
+                : null);
         if (leaf is { HasPrivateKey: false })
         {
-            throw new CryptographicException($"Tls.{nameof(TlsOptions.CertificateSelector)} returned a certificate without its private key. Load the certificate together with its key.");
+            throw new CryptographicException(
+                $"Tls.{nameof(TlsOptions.CertificateSelector)} returned a certificate without its private key. Load the certificate together with its key.");
         }
 
         X509Certificate2Collection authorities = [.. material.Authorities ?? []];
@@ -29,7 +35,9 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
             {
                 var countBeforeImport = authorities.Count;
                 authorities.ImportFromPem(Text(roots));
-                return authorities.Count > countBeforeImport ? authorities : throw new CryptographicException("the file contains no certificate in PEM format.");
+                return authorities.Count > countBeforeImport
+                    ? authorities
+                    : throw new CryptographicException("the file contains no certificate in PEM format.");
             });
         }
 
@@ -43,7 +51,8 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
         if (!text.Contains(PemPrefix, StringComparison.Ordinal))
         {
             intermediates.AddRange(X509CertificateLoader.LoadPkcs12Collection(certificate, password));
-            var leaf = intermediates.FirstOrDefault(static candidate => candidate.HasPrivateKey) ?? throw new CryptographicException("the file contains no private key.");
+            var leaf = intermediates.FirstOrDefault(static candidate => candidate.HasPrivateKey)
+                ?? throw new CryptographicException("the file contains no private key.");
             intermediates.Remove(leaf);
             return leaf;
         }
@@ -55,7 +64,9 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
         }
 
         var keyText = key is null ? text : Text(key);
-        var certificateWithKey = password is null ? X509Certificate2.CreateFromPem(text, keyText) : X509Certificate2.CreateFromEncryptedPem(text, keyText, password);
+        var certificateWithKey = password is null
+            ? X509Certificate2.CreateFromPem(text, keyText)
+            : X509Certificate2.CreateFromEncryptedPem(text, keyText, password);
         return OperatingSystem.IsWindows() ? ImportIntoKeyStore(certificateWithKey) : certificateWithKey;
     }
 

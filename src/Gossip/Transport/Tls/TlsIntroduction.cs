@@ -60,7 +60,12 @@ internal sealed class TlsIntroduction(SslStream stream, NodeEndpoint remote, Nod
         : TlsVerdict.WrongNode;
 
     private NodeId EnsurePeerAccepted(TlsVerdict localVerdict, NodeId peer) => localVerdict == TlsVerdict.Accepted ? peer
-        : throw TlsRefusedException.CertificateRefused(remote, localVerdict, Certificate is { } presented ? $"{UntrustedText.Clean(presented.Subject, MaxSubjectLength)}, valid until {presented.NotAfter.ToUniversalTime():u}, presented by node {peer}" : null);
+        : throw TlsRefusedException.CertificateRefused(
+            remote,
+            localVerdict,
+            Certificate is { } presented
+                ? $"{UntrustedText.Clean(presented.Subject, MaxSubjectLength)}, valid until {presented.NotAfter.ToUniversalTime():u}, presented by node {peer}"
+                : null);
 
     private void EnsureAcceptedByPeer(TlsVerdict remoteVerdict)
     {

@@ -32,7 +32,8 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
 
     public ILinkOpening Accept(Socket socket) => new AcceptedOpening(this, socket);
 
-    [SuppressMessage("Security", "CA5359", Justification = "The certificate is checked right after the handshake, before any data of the cluster is sent or read.")]
+    [SuppressMessage(
+        "Security", "CA5359", Justification = "The certificate is checked right after the handshake, before any data of the cluster is sent or read.")]
     private async ValueTask<IByteLink> OpenAsync(Socket socket, bool isDialled, CancellationToken cancellationToken)
     {
         var socketStream = new TlsSocketStream(socket);
@@ -45,14 +46,17 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
         });
         try
         {
-            await (isDialled ? AuthenticateAsClientAsync(stream, credentials, cancellationToken) : AuthenticateAsServerAsync(stream, credentials, cancellationToken)).ConfigureAwait(false);
+            await (isDialled
+                ? AuthenticateAsClientAsync(stream, credentials, cancellationToken)
+                : AuthenticateAsServerAsync(stream, credentials, cancellationToken)).ConfigureAwait(false);
             if (stream.NegotiatedApplicationProtocol != Protocol)
             {
                 throw new AuthenticationException("the other side speaks TLS, but is not a gossip node");
             }
 
             var introduction = new TlsIntroduction(stream, socketStream.Remote, Self, verdict, _check);
-            var peer = await (isDialled ? introduction.RunAsClientAsync(cancellationToken) : introduction.RunAsServerAsync(cancellationToken)).ConfigureAwait(false);
+            var peer = await (isDialled ? introduction.RunAsClientAsync(cancellationToken) : introduction.RunAsServerAsync(cancellationToken))
+                .ConfigureAwait(false);
             return new TlsLink(stream, socket, socketStream.Remote, peer);
         }
         catch (Exception e)
@@ -62,27 +66,29 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
         }
     }
 
-    private Task AuthenticateAsClientAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) => stream.AuthenticateAsClientAsync(
-        new SslClientAuthenticationOptions
-        {
-            TargetHost = options.PeerName ?? "",
-            ApplicationProtocols = [Protocol],
-            ClientCertificateContext = credentials.CertificateContext,
-            CertificateChainPolicy = _check.CreateChainPolicy(credentials),
-            AllowTlsResume = false, // a resumed session skips the certificate check, and the certificate may have become invalid
-        },
-        cancellationToken);
+    private Task AuthenticateAsClientAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) =>
+        stream.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions
+            {
+                TargetHost = options.PeerName ?? "",
+                ApplicationProtocols = [Protocol],
+                ClientCertificateContext = credentials.CertificateContext,
+                CertificateChainPolicy = _check.CreateChainPolicy(credentials),
+                AllowTlsResume = false, // a resumed session skips the certificate check, and the certificate may have become invalid
+            },
+            cancellationToken);
 
-    private Task AuthenticateAsServerAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) => stream.AuthenticateAsServerAsync(
-        new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext = credentials.CertificateContext,
-            ClientCertificateRequired = true, // requests a certificate; the verdict after the handshake decides whether one is required
-            ApplicationProtocols = [Protocol],
-            CertificateChainPolicy = _check.CreateChainPolicy(credentials),
-            AllowTlsResume = false,
-        },
-        cancellationToken);
+    private Task AuthenticateAsServerAsync(SslStream stream, TlsCredentials credentials, CancellationToken cancellationToken) =>
+        stream.AuthenticateAsServerAsync(
+            new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = credentials.CertificateContext,
+                ClientCertificateRequired = true, // requests a certificate; the verdict after the handshake decides whether one is required
+                ApplicationProtocols = [Protocol],
+                CertificateChainPolicy = _check.CreateChainPolicy(credentials),
+                AllowTlsResume = false,
+            },
+            cancellationToken);
 
     private sealed class DialledOpening(TlsLinks links, NodeEndpoint peer) : ILinkOpening
     {

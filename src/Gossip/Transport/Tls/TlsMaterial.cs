@@ -5,7 +5,8 @@ using Gossip.Primitives;
 namespace Gossip.Transport;
 
 /// <summary>The files and certificates that <see cref="TlsOptions"/> refers to. A property is null if its option is not set.</summary>
-internal sealed record TlsMaterial(byte[]? CertificateFile, byte[]? KeyFile, byte[]? AuthoritiesFile, X509Certificate2? Certificate, X509Certificate2Collection? Authorities)
+internal sealed record TlsMaterial(
+    byte[]? CertificateFile, byte[]? KeyFile, byte[]? AuthoritiesFile, X509Certificate2? Certificate, X509Certificate2Collection? Authorities)
 {
     /// <summary>Reads the files and calls the selector callbacks of the options. Their exceptions propagate to the caller.</summary>
     /// <exception cref="CryptographicException"><see cref="TlsOptions.AuthoritiesSelector"/> is the only source of authorities, and returned none.</exception>

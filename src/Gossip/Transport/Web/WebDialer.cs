@@ -34,7 +34,9 @@ internal sealed class WebDialer : IDisposable
     public void Dispose() => _client.Dispose();
 
     private async ValueTask<IByteLink> OpenAsync(NodeEndpoint peer, CancellationToken cancellationToken) =>
-        peer.Web!.IsWebSocket ? await OpenWebSocketAsync(peer, cancellationToken).ConfigureAwait(false) : await OpenHttpSessionAsync(peer, cancellationToken).ConfigureAwait(false);
+        peer.Web!.IsWebSocket
+            ? await OpenWebSocketAsync(peer, cancellationToken).ConfigureAwait(false)
+            : await OpenHttpSessionAsync(peer, cancellationToken).ConfigureAwait(false);
 
     private Task<HttpLink> OpenHttpSessionAsync(NodeEndpoint peer, CancellationToken cancellationToken) =>
         HttpLink.OpenAsync(new HttpExchange(_client, peer.Web!.HttpUri, _token, _time), peer, _time, cancellationToken);

@@ -30,7 +30,8 @@ internal sealed class WebTokens(string? expected)
             return true;
         }
 
-        return authorization is null || !authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) || authorization.Length > Scheme.Length + MaxLength
+        return authorization is null || !authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
+            || authorization.Length > Scheme.Length + MaxLength
             ? null
             : CryptographicOperations.FixedTimeEquals(Hash(authorization[Scheme.Length..].Trim()), _expected);
     }

@@ -32,7 +32,8 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         for (var i = 0; i < _assignments.Count;)
         {
             var next = i + 1;
-            while (!_assignments[i].Wanted.IsLarge && next < _assignments.Count && _assignments[next].Holder == _assignments[i].Holder && !_assignments[next].Wanted.IsLarge)
+            while (!_assignments[i].Wanted.IsLarge && next < _assignments.Count && _assignments[next].Holder == _assignments[i].Holder
+                && !_assignments[next].Wanted.IsLarge)
             {
                 next++;
             }
@@ -101,7 +102,8 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         {
             var start = _assignments[first].Wanted;
             bitmap.Clear();
-            for (; first < end && _assignments[first].Wanted is var broadcast && broadcast.Origin == start.Origin && broadcast.Sequence - start.Sequence < BroadcastLimits.PerOrigin; first++)
+            for (; first < end && _assignments[first].Wanted is var broadcast && broadcast.Origin == start.Origin
+                && broadcast.Sequence - start.Sequence < BroadcastLimits.PerOrigin; first++)
             {
                 BroadcastRange.Set(bitmap, (int)(broadcast.Sequence - start.Sequence));
             }

@@ -16,8 +16,8 @@ internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool 
     public bool IsOffered { get; } = isOffered;
 
     /// <summary>
-    /// The member to ask next: the one that most recently announced the broadcast. Announcements from <see cref="RequestedFrom"/> are ignored. Each request clears the
-    /// value.
+    /// The member to ask next: the one that most recently announced the broadcast. Announcements from <see cref="RequestedFrom"/> are ignored. Each request
+    /// clears the value.
     /// </summary>
     public NodeId Holder { get; set; }
 

@@ -35,7 +35,8 @@ internal sealed class FailureDetector
         _rules = rules;
         _schedule = schedule;
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
-        _isHelper = member => member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _indirectTarget && !_helpers.Contains(member);
+        _isHelper = member =>
+            member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _indirectTarget && !_helpers.Contains(member);
         Relay = new ProbeRelay(context, NextSequence);
     }
 

@@ -114,7 +114,8 @@ internal sealed class Introduction(EngineContext context)
         _pending.RemoveAll(request => request.Deadline <= now);
         foreach (var request in expired)
         {
-            if (request.Step == Step.Greeted && request.Attempts < MaxAttempts && context.Table.TryFind(request.To.Id, out var member) && member.Instance == request.To)
+            if (request.Step == Step.Greeted && request.Attempts < MaxAttempts && context.Table.TryFind(request.To.Id, out var member)
+                && member.Instance == request.To)
             {
                 Greet(member, request.Attempts + 1);
             }

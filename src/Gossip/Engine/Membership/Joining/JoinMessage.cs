@@ -48,7 +48,14 @@ internal ref struct JoinMessage
     public readonly ProtocolVersions Versions => new((byte)Math.Min(_minVersion, byte.MaxValue), (byte)Math.Min(_maxVersion, byte.MaxValue));
 
     public static void Write(
-        ref WireWriter writer, MessageKind kind, ulong token, JoinStatus status, ulong generation, ProtocolVersions versions, string applicationVersion, in MemberStatement? self)
+        ref WireWriter writer,
+        MessageKind kind,
+        ulong token,
+        JoinStatus status,
+        ulong generation,
+        ProtocolVersions versions,
+        string applicationVersion,
+        in MemberStatement? self)
     {
         var mark = writer.Begin((int)kind);
         writer.Number(TokenField, token);

@@ -48,7 +48,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
 
         _pending[token] = new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks);
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
-        JoinMessage.Write(ref writer, MessageKind.JoinRequest, (ulong)token, default, 0, context.Versions, context.Options.ApplicationVersion, CreateOwnStatement());
+        JoinMessage.Write(
+            ref writer, MessageKind.JoinRequest, (ulong)token, default, 0, context.Versions, context.Options.ApplicationVersion, CreateOwnStatement());
         context.Packets.SendFrame(ref writer, endpoint);
     }
 
@@ -267,14 +268,16 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
 
         return context.Options.AcceptsApplicationVersion?.Invoke(other.ApplicationVersion) == false
-            ? $"{otherDescription} runs application version '{UntrustedText.Clean(other.ApplicationVersion)}', which this node's AcceptApplicationVersion refuses"
+            ? $"{otherDescription} runs application version '{UntrustedText.Clean(other.ApplicationVersion)}', "
+                + "which this node's AcceptApplicationVersion refuses"
             : null;
     }
 
     /// <summary>Works out why the other node refused this one, from the versions in its reply. The reply itself carries no reason text.</summary>
     private string GetRefusalReason(in JoinMessage reply) => context.Versions.Intersect(reply.Versions).IsEmpty
         ? DescribeProtocolMismatch(reply)
-        : $"the other node, with application version '{UntrustedText.Clean(reply.ApplicationVersion)}', does not accept '{UntrustedText.Clean(context.Options.ApplicationVersion)}', the version of this node";
+        : $"the other node, with application version '{UntrustedText.Clean(reply.ApplicationVersion)}', "
+            + $"does not accept '{UntrustedText.Clean(context.Options.ApplicationVersion)}', the version of this node";
 
     private string DescribeProtocolMismatch(in JoinMessage other) =>
         $"the nodes have no protocol version in common: this node's cluster reads {context.Versions}, but the other cluster reads {other.Versions}";
@@ -303,7 +306,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     private MemberStatement CreateOwnStatement() => context.Self.ToStatement(context.Now.Ticks, history: false);
 
     private void Complete(long token, in NodeEndpoint endpoint, JoinStatus status, NodeInstance host, string? reason = null) =>
-        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Subject = host, Reason = reason });
+        context.Outbox.Events.Add(
+            new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Subject = host, Reason = reason });
 
     private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline);
 }

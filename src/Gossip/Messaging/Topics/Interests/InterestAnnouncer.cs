@@ -205,7 +205,8 @@ internal sealed class InterestAnnouncer(IMessagingHost host, MessageSender sende
     /// <summary>
     /// Whether a node accepts incremental changes to subscriptions. Nodes that run version 0.1 of the library accept only the complete list.
     /// </summary>
-    public static bool SupportsIncrementalChanges(ClusterView view, NodeInstance instance) => view.Find(instance.Id)?.Features.Contains(FeatureNames.InterestChanges, StringComparer.Ordinal) == true;
+    public static bool SupportsIncrementalChanges(ClusterView view, NodeInstance instance) =>
+        view.Find(instance.Id)?.Features.Contains(FeatureNames.InterestChanges, StringComparer.Ordinal) == true;
 
     /// <summary>
     /// Records the version that a member has confirmed. Returns false if the confirmation is not new, or is for an earlier generation of this node.

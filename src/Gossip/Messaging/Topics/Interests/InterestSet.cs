@@ -45,12 +45,16 @@ internal sealed class InterestSet
         var size = _size + SizeOf(interest);
         if (_counts.Count == TopicLimits.MaxSubscriptions)
         {
-            throw new SubscriptionLimitException($"The node has {_counts.Count} different subscriptions, and at most {TopicLimits.MaxSubscriptions} are allowed. Use wildcards, or dispose some subscriptions.");
+            throw new SubscriptionLimitException(
+                $"The node has {_counts.Count} different subscriptions, and at most {TopicLimits.MaxSubscriptions} are allowed. "
+                + "Use wildcards, or dispose some subscriptions.");
         }
 
         if (size > TopicLimits.MaxSetBytes)
         {
-            throw new SubscriptionLimitException($"All subscriptions of the node would take {size} bytes, and at most {TopicLimits.MaxSetBytes} are allowed. Use wildcards or shorter names, or dispose some subscriptions.");
+            throw new SubscriptionLimitException(
+                $"All subscriptions of the node would take {size} bytes, and at most {TopicLimits.MaxSetBytes} are allowed. "
+                + "Use wildcards or shorter names, or dispose some subscriptions.");
         }
 
         _counts.Add(interest, 1);

@@ -101,11 +101,14 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
         lock (_gate)
         {
             running = [.. _fetching.Values.Select(static fetching => fetching.Task)];
-            others = [.. view.Members.Select(static member => member.Instance).Where(member => IsMember(member) && !_fetching.ContainsKey(member) && _known.VersionOf(member) == 0)];
+            others = [.. view.Members.Select(static member => member.Instance)
+                .Where(member => IsMember(member) && !_fetching.ContainsKey(member) && _known.VersionOf(member) == 0)];
         }
 
         // Gossip about a new subscription may not have reached this node yet, so members with no known subscriptions are asked, too.
-        await Task.WhenAll(running.Concat(others.Select(FetchOnceAsync))).WaitAsync(maxWait, host.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(running.Concat(others.Select(FetchOnceAsync)))
+            .WaitAsync(maxWait, host.TimeProvider, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         _hasCaughtUp = true;
     }
@@ -220,7 +223,8 @@ internal sealed class InterestTracker(IMessagingHost host, MessageSender sender,
         await _slots.WaitAsync(stopped).ConfigureAwait(false);
         try
         {
-            var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.GetInterests, MessagePayload.Empty, Options, stopped).ConfigureAwait(false);
+            var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.GetInterests, MessagePayload.Empty, Options, stopped)
+                .ConfigureAwait(false);
             return target == instance ? answer : new Answer(SendOutcome.Left);
         }
         finally

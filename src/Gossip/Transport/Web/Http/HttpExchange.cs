@@ -19,7 +19,8 @@ internal sealed class HttpExchange(HttpMessageInvoker client, Uri url, string? t
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, url) { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionOrLower };
+            using var request =
+                new HttpRequestMessage(HttpMethod.Post, url) { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionOrLower };
             request.Content = new ByteArrayContent(segment.ToArray()); // a copy, because the HTTP client may still read it after the answer has arrived
             request.Content.Headers.ContentType = new MediaTypeHeaderValue(HttpSegment.MediaType);
             request.Headers.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
@@ -37,7 +38,9 @@ internal sealed class HttpExchange(HttpMessageInvoker client, Uri url, string? t
         catch (HttpRequestException error)
         {
             // Unwrap the SocketException, which callers use to recognise a refused connection: a sign that the peer is down.
-            throw error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused } refused ? refused : new IOException(UntrustedText.Clean(error.Message), UntrustedText.SafeOrNull(error)); // sanitised, because the message can quote the server's answer
+            throw error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused } refused
+                ? refused
+                : new IOException(UntrustedText.Clean(error.Message), UntrustedText.SafeOrNull(error)); // the message can quote the server's answer
         }
         catch (OperationCanceledException error) when (!cancellationToken.IsCancellationRequested)
         {
@@ -50,7 +53,8 @@ internal sealed class HttpExchange(HttpMessageInvoker client, Uri url, string? t
     {
         using var body = await content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
         var header = new byte[HttpSegment.HeaderSize];
-        if (await body.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false) < header.Length || !HttpSegment.TryReadHeader(header, out _, out var length))
+        if (await body.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false) < header.Length
+            || !HttpSegment.TryReadHeader(header, out _, out var length))
         {
             return default;
         }

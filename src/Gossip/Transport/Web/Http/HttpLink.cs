@@ -98,7 +98,8 @@ internal sealed class HttpLink : IByteLink
 
     private async Task PushAsync(ReadOnlyMemory<byte> bytes, bool isLast, CancellationToken cancellationToken)
     {
-        var answer = await SendWithRetryAsync(new HttpSegment(HttpSegmentKind.Push, _session, _sent.Acknowledged, isLast, bytes), cancellationToken).ConfigureAwait(false);
+        var answer = await SendWithRetryAsync(new HttpSegment(HttpSegmentKind.Push, _session, _sent.Acknowledged, isLast, bytes), cancellationToken)
+            .ConfigureAwait(false);
         if (!_sent.TryAcknowledge(answer.Offset))
         {
             throw new InvalidDataException("The server acknowledged bytes that were never sent.");
@@ -108,7 +109,8 @@ internal sealed class HttpLink : IByteLink
     /// <summary>
     /// Records that one direction has ended. When both have ended, sends the close request, which acknowledges the end of the server's data.
     /// </summary>
-    private Task OnDirectionEndedAsync() => Interlocked.Increment(ref _endedDirections) == BothDirections ? SendBestEffortAsync(HttpSegmentKind.Close) : Task.CompletedTask;
+    private Task OnDirectionEndedAsync() =>
+        Interlocked.Increment(ref _endedDirections) == BothDirections ? SendBestEffortAsync(HttpSegmentKind.Close) : Task.CompletedTask;
 
     /// <summary>
     /// Sends a keep-alive unless a poll is outstanding. Polling stops while the reader is busy, and the server ends a session that receives no requests.
@@ -154,5 +156,6 @@ internal sealed class HttpLink : IByteLink
     /// restarting.
     /// </summary>
     private static bool IsTransient(IOException error) => error is not LinkRefusedException refused
-        || refused.Status is HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
+        || refused.Status is HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway
+            or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 }

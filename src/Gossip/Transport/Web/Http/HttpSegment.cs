@@ -72,7 +72,8 @@ internal readonly record struct HttpSegment(HttpSegmentKind Kind, Bits128 Sessio
     public static bool TryReadHeader(ReadOnlySpan<byte> bytes, out HttpSegment header, out int length)
     {
         (header, length) = (default, 0);
-        if (bytes.Length < HeaderSize || bytes[0] != Version || bytes[KindAt] is < (byte)HttpSegmentKind.Open or > (byte)HttpSegmentKind.Close || bytes[IsLastAt] > 1)
+        if (bytes.Length < HeaderSize || bytes[0] != Version || bytes[KindAt] is < (byte)HttpSegmentKind.Open or > (byte)HttpSegmentKind.Close
+            || bytes[IsLastAt] > 1)
         {
             return false;
         }

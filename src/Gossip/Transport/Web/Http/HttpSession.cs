@@ -32,7 +32,10 @@ internal sealed class HttpSession : IByteLink
         RemoteEndpoint = remote;
         _time = time;
         _idleTimer = time.CreateTimer(
-            static session => ((HttpSession)session!).End(new TimeoutException($"The peer sent no request for {HttpTiming.SessionTimeout}.")), this, HttpTiming.SessionTimeout, Timeout.InfiniteTimeSpan);
+            static session => ((HttpSession)session!).End(new TimeoutException($"The peer sent no request for {HttpTiming.SessionTimeout}.")),
+            this,
+            HttpTiming.SessionTimeout,
+            Timeout.InfiniteTimeSpan);
     }
 
     public Bits128 Id { get; }
@@ -157,7 +160,8 @@ internal sealed class HttpSession : IByteLink
     {
         var requestId = NextRequestId(ref _lastPollId);
         return TryAcknowledge(request.Offset)
-            ? HoldRequestAsync(() => requestId == _lastPollId ? TryAnswerPoll(request) : HttpAnswer.Ok(request), () => HttpAnswer.Ok(request), cancellationToken)
+            ? HoldRequestAsync(
+                () => requestId == _lastPollId ? TryAnswerPoll(request) : HttpAnswer.Ok(request), () => HttpAnswer.Ok(request), cancellationToken)
             : Task.FromResult(InvalidOffset);
     }
 
@@ -170,7 +174,9 @@ internal sealed class HttpSession : IByteLink
 
         var rest = _sent.Unacknowledged;
         var bytes = _sending.Slice(_sending.Length - rest, Math.Min(rest, HttpSegment.MaxPayload));
-        return HttpAnswer.Ok(new HttpSegment(request.Kind, Id, _sent.Acknowledged, _sent.IsEnded && bytes.Length == rest, bytes)); // copied here, because the sender reuses its buffer
+
+        // Copied here, because the sender reuses its buffer.
+        return HttpAnswer.Ok(new HttpSegment(request.Kind, Id, _sent.Acknowledged, _sent.IsEnded && bytes.Length == rest, bytes));
     }
 
     private HttpAnswer Close(in HttpSegment request)

@@ -16,7 +16,8 @@ namespace Gossip.Transport;
 /// <param name="time">The clock for all timeouts.</param>
 internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> accept, TimeProvider time)
 {
-    private static readonly HttpAnswer Malformed = HttpAnswer.Error(HttpStatusCode.BadRequest, "The request does not come from a gossip node, or comes from a newer version.");
+    private static readonly HttpAnswer Malformed = HttpAnswer.Error(
+        HttpStatusCode.BadRequest, "The request does not come from a gossip node, or comes from a newer version.");
 
     private readonly ConcurrentDictionary<Bits128, HttpSession> _sessions = new();
 
@@ -32,7 +33,8 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
         {
             try
             {
-                if (await ReadAsync(body, HttpSegment.HeaderSize, linked.Token).ConfigureAwait(false) is not { } header || !HttpSegment.TryReadHeader(header, out request, out var length))
+                if (await ReadAsync(body, HttpSegment.HeaderSize, linked.Token).ConfigureAwait(false) is not { } header
+                    || !HttpSegment.TryReadHeader(header, out request, out var length))
                 {
                     return Malformed;
                 }

@@ -1,0 +1,37 @@
+namespace Gossip.Agreement;
+
+/// <summary>A change that has not been answered yet. Ticket 0 marks the empty change that the client itself sends after an inconclusive read.</summary>
+internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long ticket, long deadline)
+{
+    public ChangeId Id { get; } = id;
+
+    public ReadOnlyMemory<byte> Body { get; } = body;
+
+    public long Ticket { get; } = ticket;
+
+    public long Deadline { get; } = deadline;
+
+    public long BeganAt { get; init; }
+
+    public NodeId Target { get; set; }
+
+    public bool IsSent { get; set; }
+
+    /// <summary>When the change was last sent.</summary>
+    public long SentAt { get; set; }
+
+    /// <summary>
+    /// Whether the retry is being delayed, because a proposer was busy or was not the coordinator. No node is working on the change during the pause.
+    /// </summary>
+    public bool IsPausing { get; set; }
+
+    public bool TakeOverOnRetry { get; set; }
+
+    public long RetryAt { get; set; }
+
+    /// <summary>The timeout of the next attempt.</summary>
+    public TimeSpan AttemptTimeout { get; set; }
+
+    /// <summary>The number of redirects since the last pause or timeout.</summary>
+    public int Hops { get; set; }
+}
