@@ -28,7 +28,7 @@ internal static class CommonOptions
             return duration;
         }
 
-        result.AddError($"'{text}' is not a valid duration: use for example 500ms, 10s, 5m or 00:00:10.");
+        result.AddError($"'{text}' is not a valid duration: use a time above zero, such as 500ms, 10s, 5m or 00:00:10.");
         return null;
     }
 }

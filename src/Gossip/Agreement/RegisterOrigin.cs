@@ -1,8 +1,8 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Describes a register (a value that voters agree on) that is announced elsewhere, such as in a row of the table. The register needs no bootstrap, because its
-/// first voters were agreed in another register.
+/// Identifies a register (a value that voters agree on) and its voters. The register of the locks has such a description in a row of the membership table.
+/// The table thereby decides who its first voters are, so that register needs no bootstrap of its own.
 /// </summary>
 /// <param name="Lineage">The register.</param>
 /// <param name="Configuration">Its voters, as far as they are known.</param>

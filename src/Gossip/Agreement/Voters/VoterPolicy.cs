@@ -34,14 +34,14 @@ internal static class VoterPolicy
             return next;
         }
 
-        // Too few voters would be serving if the missing ones were kept, so try again without them. Otherwise a missing voter could block the replacement of
-        // voters that are leaving.
+        // The first attempt kept the missing voters, and its choice had no serving majority. Try again, and replace the missing voters too. Without this
+        // retry, a voter that is leaving could not be replaced while another voter is missing.
         var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
         return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;
     }
 
-    /// <summary>Chooses the voters. Returns false when too few of them would be serving.</summary>
+    /// <summary>Chooses the voters. Returns false if the choice differs from the current voters and has no serving majority.</summary>
     private static bool TryDecide(
         Configuration current,
         IReadOnlyDictionary<AcceptorId, VoterState> voters,

@@ -19,8 +19,9 @@ public sealed class GossipWebRequest
     public string? Authorization { get; init; }
 
     /// <summary>
-    /// Whether the request has a <c>Forwarded</c>, <c>X-Forwarded-For</c> or <c>Origin</c> header. Such a request was forwarded by a proxy or sent by a web
-    /// page. It therefore never counts as coming from this machine, even if <see cref="Remote"/> is a loopback address. Default: false.
+    /// Whether the request was forwarded by a proxy or sent by a web page. Such a request never counts as coming from this machine, even if
+    /// <see cref="Remote"/> is a loopback address. Set this property if the request has one of the headers <c>Origin</c>, <c>Forwarded</c>, <c>Via</c>,
+    /// <c>X-Forwarded-For</c>, <c>X-Forwarded-Host</c>, <c>X-Forwarded-Proto</c>, <c>X-Original-For</c> and <c>X-Real-IP</c>. Default: false.
     /// </summary>
     public bool IsForwardedOrFromBrowser { get; init; }
 

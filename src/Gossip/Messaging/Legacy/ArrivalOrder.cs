@@ -14,7 +14,7 @@ internal sealed class ArrivalOrder
 
     public int HeldCount => _held.Count;
 
-    /// <summary>Gets the sender as an ordering key. The key is created once.</summary>
+    /// <summary>Gets the key under which this sender's messages are handled in order. The key is the sender, boxed once to save an allocation per message.</summary>
     public object KeyOf(NodeInstance sender) => _key ??= sender;
 
     /// <summary>Records the number of the sender's oldest unfinished message, and stops waiting for older messages.</summary>
@@ -33,7 +33,8 @@ internal sealed class ArrivalOrder
         AdvanceOldest(oldest);
         if (sequence > _completeUpTo)
         {
-            // A correct sender is never a whole window ahead of its oldest unfinished message. If a sender is, its oldest missing messages are skipped.
+            // The ring has room for one window of numbers, and a correct sender stays within it. If a higher number arrives anyway, stop waiting for the
+            // messages that fall out of the window.
             AdvanceTo(sequence - Math.Min(sequence, DeliveryWindow.Size));
             _arrived[sequence % DeliveryWindow.Size] = true;
             AdvanceOverArrived();
