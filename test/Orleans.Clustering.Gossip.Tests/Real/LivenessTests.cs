@@ -76,6 +76,7 @@ public sealed class LivenessTests
         Assert.True(await cluster.Service<IClusterMembershipService>(cluster.Test.Silos[0]).TryKill(victim));
 
         Assert.Equal(victim, await stopped.Task.WaitAsync(TimeSpan.FromSeconds(30), Token));
+        await cluster.Test.KillSiloAsync(cluster.Test.Silos[2], Token); // Orleans' own handler would have ended the process
     }
 
     [Fact]

@@ -14,7 +14,9 @@ internal sealed class ArrivalOrder
 
     public int HeldCount => _held.Count;
 
-    /// <summary>Gets the key under which this sender's messages are handled in order. The key is the sender, boxed once to save an allocation per message.</summary>
+    /// <summary>
+    /// Gets the key under which this sender's messages are handled in order. The key is the sender, boxed once to save an allocation per message.
+    /// </summary>
     public object KeyOf(NodeInstance sender) => _key ??= sender;
 
     /// <summary>Records the number of the sender's oldest unfinished message, and stops waiting for older messages.</summary>
