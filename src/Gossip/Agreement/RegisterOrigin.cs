@@ -1,8 +1,8 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Identifies a register (a value that voters agree on) and its voters. The register of the locks has such a description in a row of the membership table.
-/// The table thereby decides who its first voters are, so that register needs no bootstrap of its own.
+/// Identifies a register (a value that voters agree on) and its voters. The origin of the lock register is stored in a row of the membership table. That
+/// row names the lock register's first voters, so the lock register needs no bootstrap.
 /// </summary>
 /// <param name="Lineage">The register.</param>
 /// <param name="Configuration">Its voters, as far as they are known.</param>

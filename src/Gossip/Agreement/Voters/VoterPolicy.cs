@@ -34,14 +34,14 @@ internal static class VoterPolicy
             return next;
         }
 
-        // The first attempt kept the missing voters, and its choice had no serving majority. Try again, and replace the missing voters too. Without this
-        // retry, a voter that is leaving could not be replaced while another voter is missing.
+        // The first attempt kept the missing voters, so too few of the chosen voters were present to form a majority. This can happen when the number of
+        // voters shrinks. Try again, and allow the missing voters to be replaced.
         var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
         return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;
     }
 
-    /// <summary>Chooses the voters. Returns false if the choice differs from the current voters and has no serving majority.</summary>
+    /// <summary>Chooses the voters. Returns false if the choice is new, and too few of the chosen voters are present to form a majority.</summary>
     private static bool TryDecide(
         Configuration current,
         IReadOnlyDictionary<AcceptorId, VoterState> voters,

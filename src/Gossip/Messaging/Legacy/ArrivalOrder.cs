@@ -1,9 +1,9 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Tracks which reliable messages from one sender have arrived, so that ordered handlers get them in order. Each message carries the number of the oldest
-/// unfinished message, which is the oldest one for which the sender still awaits an answer. A missing message with a lower number will not be sent again, so it
-/// is not waited for. Guarded by the lock of <see cref="HandlerDispatcher"/>.
+/// Tracks which reliable messages from one sender have arrived, so that ordered handlers get them in order. A message is unfinished while its sender awaits
+/// an answer. Each message carries the number of the sender's oldest unfinished message. The sender never resends anything older, so the receiver stops
+/// waiting for older messages. Guarded by the lock of <see cref="HandlerDispatcher"/>.
 /// </summary>
 internal sealed class ArrivalOrder
 {
