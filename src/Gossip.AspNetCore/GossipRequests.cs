@@ -39,7 +39,7 @@ internal static class GossipRequests
             Method = context.Request.Method,
             Remote = remote,
             Authorization = context.Request.Headers.Authorization,
-            IsForwardedOrFromBrowser = IsForwarded(context.Request) || context.Request.Headers.ContainsKey(HeaderNames.Origin), // only browsers send Origin
+            IsForwardedOrFromBrowser = IsForwarded(context.Request) || context.Request.Headers.ContainsKey(HeaderNames.Origin), // nodes never send Origin
             ContentLength = context.Request.ContentLength,
             Body = context.Request.BodyReader,
             AcceptWebSocket = context.WebSockets.IsWebSocketRequest ? context.WebSockets.AcceptWebSocketAsync : null,

@@ -43,12 +43,14 @@ internal enum ClientStatus
     /// <summary>The deadline passed, and nothing was changed: the call was a read, or the change was never sent.</summary>
     NotSent,
 
-    /// <summary>No majority answered before the deadline. The change may have been applied, or may still be. A later read shows the outcome.</summary>
+    /// <summary>
+    /// No majority answered before the deadline. The change may have been applied already, or may be applied later. A later read shows the outcome.
+    /// </summary>
     Unknown,
 
     /// <summary>The node stopped, and nothing was changed.</summary>
     Stopped,
 
-    /// <summary>The node stopped after it had sent the change. The change may have been applied, or may still be.</summary>
+    /// <summary>The node stopped after it had sent the change. The change may have been applied already, or may be applied later.</summary>
     Abandoned,
 }

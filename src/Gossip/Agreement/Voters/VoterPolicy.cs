@@ -34,8 +34,8 @@ internal static class VoterPolicy
             return next;
         }
 
-        // The first attempt kept the missing voters, so too few of the chosen voters were present to form a majority. This can happen when the number of
-        // voters shrinks. Try again, and allow the missing voters to be replaced.
+        // The first attempt kept missing voters, and chose a new set in which no majority is present. If a majority of the current voters is present, try
+        // again, and allow the missing ones to be replaced.
         var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
         return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;

@@ -20,8 +20,8 @@ public sealed class GossipWebRequest
 
     /// <summary>
     /// Whether the request was forwarded by a proxy or sent by a web page. Such a request never counts as coming from this machine, even if
-    /// <see cref="Remote"/> is a loopback address. Set this property if the request has one of the headers <c>Origin</c>, <c>Forwarded</c>, <c>Via</c>,
-    /// <c>X-Forwarded-For</c>, <c>X-Forwarded-Host</c>, <c>X-Forwarded-Proto</c>, <c>X-Original-For</c> and <c>X-Real-IP</c>. Default: false.
+    /// <see cref="Remote"/> is a loopback address. Set this to true if the request has any of these headers: <c>Origin</c>, <c>Forwarded</c>, <c>Via</c>,
+    /// <c>X-Forwarded-For</c>, <c>X-Forwarded-Host</c>, <c>X-Forwarded-Proto</c>, <c>X-Original-For</c> or <c>X-Real-IP</c>. Default: false.
     /// </summary>
     public bool IsForwardedOrFromBrowser { get; init; }
 

@@ -14,9 +14,8 @@ internal sealed class ArrivalOrder
 
     public int HeldCount => _held.Count;
 
-    /// <summary>
-    /// Gets the key under which this sender's messages are handled in order. The key is the sender, boxed once to save an allocation per message.
-    /// </summary>
+    /// <summary>Gets this sender's ordering key. Messages with the same key are handled one at a time, in order.</summary>
+    /// <remarks>The key is the sender, boxed once to save an allocation per message.</remarks>
     public object KeyOf(NodeInstance sender) => _key ??= sender;
 
     /// <summary>Records the number of the sender's oldest unfinished message, and stops waiting for older messages.</summary>

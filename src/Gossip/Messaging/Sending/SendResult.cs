@@ -21,7 +21,7 @@ public enum SendOutcome
     /// <summary>The message was not handled. One of the nodes is overloaded or stopping, the target restarted, or the target cannot read the payload.</summary>
     Refused = 4,
 
-    /// <summary>No answer arrived in time. The message may have been handled, or may still be.</summary>
+    /// <summary>No answer arrived in time. The message may have been handled already, or may be handled later.</summary>
     TimedOut = 5,
 
     /// <summary>The target is unknown, or could not be reached within the timeout.</summary>
