@@ -11,8 +11,8 @@ public sealed class TableUnavailableException : GossipException
         : base(message) => MayHaveHappened = mayHaveHappened;
 
     /// <summary>
-    /// Whether the change may have taken effect, or may still do so. True if it was sent and its outcome is unknown; a later read shows whether it was applied.
-    /// False for reads, and for changes that will certainly never be applied.
+    /// Whether the change was sent and its outcome is unknown. It may have taken effect already, or may take effect later. A read shows whether it has taken
+    /// effect so far. False for reads, and for changes that will certainly never be applied.
     /// </summary>
     public bool MayHaveHappened { get; }
 }

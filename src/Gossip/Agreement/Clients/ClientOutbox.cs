@@ -44,7 +44,8 @@ internal enum ClientStatus
     NotSent,
 
     /// <summary>
-    /// No majority answered before the deadline. The change may have been applied already, or may be applied later. A later read shows the outcome.
+    /// No majority answered before the deadline. The change may have been applied already, or may be applied later. A read shows whether it has been applied so
+    /// far.
     /// </summary>
     Unknown,
 

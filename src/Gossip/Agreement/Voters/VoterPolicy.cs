@@ -34,14 +34,14 @@ internal static class VoterPolicy
             return next;
         }
 
-        // The first attempt kept missing voters, and chose a new set in which no majority is present. If a majority of the current voters is present, try
-        // again, and allow the missing ones to be replaced.
+        // The first attempt retained the Missing voters, so too few voters in the new set are present to form a majority. Try again and replace them too,
+        // unless so many are Missing that the other current voters are no majority.
         var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
         return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;
     }
 
-    /// <summary>Chooses the voters. Returns false if the choice is new, and too few of the chosen voters are present to form a majority.</summary>
+    /// <summary>Chooses the voters. Returns false if the chosen voters differ from the current ones and fewer than a majority of them are present.</summary>
     private static bool TryDecide(
         Configuration current,
         IReadOnlyDictionary<AcceptorId, VoterState> voters,
