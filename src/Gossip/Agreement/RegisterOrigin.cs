@@ -1,8 +1,8 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Identifies a register (a value that voters agree on) and its voters. For example, locks are kept in a register of their own. Its
-/// <see cref="RegisterOrigin"/> is stored in a row of the membership table. Nodes read the first voters from that row, so they need not choose them again.
+/// Identifies a register (a value that voters agree on) and its voters, so that nodes can find it. The membership table stores one such record, for the
+/// register that holds the locks.
 /// </summary>
 /// <param name="Lineage">The register.</param>
 /// <param name="Configuration">Its voters, as far as they are known.</param>

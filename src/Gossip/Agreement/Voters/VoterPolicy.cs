@@ -34,8 +34,8 @@ internal static class VoterPolicy
             return next;
         }
 
-        // The first attempt retained the Missing voters, so too few voters in the new set are present to form a majority. Try again and replace them too,
-        // unless so many are Missing that the other current voters are no majority.
+        // Keeping the Missing voters left the new set without a majority. Try again, and treat Missing voters as Replaceable.
+        // This is allowed only while most of the current voters are not Missing.
         var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
         return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;
