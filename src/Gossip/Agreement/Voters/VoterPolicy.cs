@@ -34,14 +34,14 @@ internal static class VoterPolicy
             return next;
         }
 
-        // Keeping the Missing voters left the new set without a majority. Try again, and treat Missing voters as Replaceable.
-        // This is allowed only while most of the current voters are not Missing.
+        // The first attempt retained the Missing voters, so fewer than a majority of the chosen voters were present. Try again, treating Missing voters as
+        // Replaceable, but only if they are a minority of the current voters.
         var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
         return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;
     }
 
-    /// <summary>Chooses the voters. Returns false if the chosen voters differ from the current ones and fewer than a majority of them are present.</summary>
+    /// <summary>Chooses the voters. Returns false if the choice is a new set of voters and fewer than a majority of that new set are present.</summary>
     private static bool TryDecide(
         Configuration current,
         IReadOnlyDictionary<AcceptorId, VoterState> voters,

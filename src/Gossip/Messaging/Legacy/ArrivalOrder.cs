@@ -2,8 +2,8 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Tracks which reliable messages from one sender have arrived, so that ordered handlers get them in order. A message is unfinished while its sender awaits
-/// an answer. Each message carries the number of the sender's oldest unfinished message. The sender never resends a message with a lower number, so the
-/// receiver stops waiting for such messages. Guarded by the lock of <see cref="HandlerDispatcher"/>.
+/// an answer. Each message carries the number of the sender's oldest unfinished message. The sender never resends messages older than that one, so the
+/// receiver stops waiting for them. Guarded by the lock of <see cref="HandlerDispatcher"/>.
 /// </summary>
 internal sealed class ArrivalOrder
 {
