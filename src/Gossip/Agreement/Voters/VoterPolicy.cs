@@ -34,8 +34,8 @@ internal static class VoterPolicy
             return next;
         }
 
-        // The first attempt retained the Missing voters, so fewer than a majority of the chosen voters were present. Try again, treating Missing voters as
-        // Replaceable, but only if they are a minority of the current voters.
+        // The first attempt failed: it retained the Missing voters, and the new set had no majority present. This can happen when the set shrinks. If a
+        // majority of the current voters is not Missing, try again and treat the Missing ones as Replaceable.
         var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
         var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
         return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;

@@ -25,7 +25,7 @@ internal sealed class ArrivalOrder
         AdvanceOverArrived();
     }
 
-    /// <summary>Whether a message arrives too late to be handled in order, because its sender had already abandoned it.</summary>
+    /// <summary>Whether the receiver has already stopped waiting for this message, so that it cannot be handled in order.</summary>
     public bool IsTooLate(ulong sequence) => sequence <= _completeUpTo;
 
     /// <summary>Records the arrival of a message, even if no handler gets it.</summary>
