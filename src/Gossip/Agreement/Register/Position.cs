@@ -15,6 +15,9 @@ internal readonly record struct Position(long Revision, Bits128 Digest)
 {
     private const int DigestBytes = 16;
 
+    [ThreadStatic]
+    private static IncrementalHash? _hash; // reused, because creating one costs more than hashing a small batch
+
     /// <summary>The position that means "no value".</summary>
     public static Position None => default;
 
@@ -34,7 +37,7 @@ internal readonly record struct Position(long Revision, Bits128 Digest)
 
     private static Bits128 Chain(Bits128 before, ReadOnlySpan<byte> bytes)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var hash = _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
         before.Write(digest);
         hash.AppendData(digest[..DigestBytes]);

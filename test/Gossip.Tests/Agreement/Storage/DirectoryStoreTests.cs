@@ -46,17 +46,47 @@ public sealed class DirectoryStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Torn_write_is_cut_off_at_any_length()
+    public async Task Append_within_the_reserve_keeps_the_file_size()
+    {
+        await using var store = Open();
+        var written = new Acceptor(new AcceptorId(Node, StoreId));
+        await AppendAsync(store, written);
+        var size = new FileInfo(Log()).Length;
+        await AppendAsync(store, written);
+        Assert.Equal(size, new FileInfo(Log()).Length);
+    }
+
+    [Fact]
+    public async Task Appends_beyond_the_reserve_are_recovered()
+    {
+        var written = await WriteAsync(1);
+        await using (var growing = DirectoryStore.Open(_path, Node, StoreId, Values))
+        {
+            await AppendAsync(growing, written);
+            for (var size = new FileInfo(Log()).Length; new FileInfo(Log()).Length == size;)
+            {
+                await AppendAsync(growing, written);
+            }
+        }
+
+        await using var store = Open();
+        AssertSame(written, Restore(store));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4096)]
+    public async Task Torn_write_is_cut_off_at_any_length(int reserve)
     {
         var before = await WriteAsync(3);
         var log = Log();
-        var whole = await File.ReadAllBytesAsync(log, TestContext.Current.CancellationToken);
+        var whole = await ReadFramesAsync();
         await AppendAsync(before, 1);
-        var longer = await File.ReadAllBytesAsync(log, TestContext.Current.CancellationToken);
+        var longer = await ReadFramesAsync();
         Assert.True(longer.Length > whole.Length);
-        for (var length = whole.Length; length < longer.Length; length++)
+        for (var length = whole.Length; length <= longer.AsSpan().LastIndexOfAnyExcept((byte)0); length++)
         {
-            await File.WriteAllBytesAsync(log, longer[..length], TestContext.Current.CancellationToken);
+            await File.WriteAllBytesAsync(log, [.. longer[..length], .. new byte[reserve]], TestContext.Current.CancellationToken);
             await using var store = Open();
             Assert.Equal(3UL, Restore(store).PromisedBallot.Round);
             Assert.Equal(whole.Length, new FileInfo(log).Length);
@@ -68,7 +98,7 @@ public sealed class DirectoryStoreTests : IDisposable
     {
         await WriteAsync(3);
         var log = Log();
-        var bytes = await File.ReadAllBytesAsync(log, TestContext.Current.CancellationToken);
+        var bytes = await ReadFramesAsync();
         bytes[^1] ^= 1;
         await File.WriteAllBytesAsync(log, bytes, TestContext.Current.CancellationToken);
         await using var store = Open();
@@ -80,7 +110,7 @@ public sealed class DirectoryStoreTests : IDisposable
     {
         await WriteAsync(3);
         var log = Log();
-        var bytes = await File.ReadAllBytesAsync(log, TestContext.Current.CancellationToken);
+        var bytes = await ReadFramesAsync();
         var first = bytes.Length / 3;
         for (var at = 0; at < first; at++)
         {
@@ -131,7 +161,7 @@ public sealed class DirectoryStoreTests : IDisposable
 
         var log = Log();
         var torn = LogFrame.Encode(4, payload)[..^1];
-        await File.AppendAllBytesAsync(log, torn, TestContext.Current.CancellationToken);
+        await File.WriteAllBytesAsync(log, [.. await ReadFramesAsync(), .. torn], TestContext.Current.CancellationToken);
         var start = System.Diagnostics.Stopwatch.GetTimestamp();
         await using var store = Open();
         TestContext.Current.TestOutputHelper?.WriteLine($"{System.Diagnostics.Stopwatch.GetElapsedTime(start)}");
@@ -263,10 +293,12 @@ public sealed class DirectoryStoreTests : IDisposable
     {
         await WriteAsync(3);
         await using var before = new FileStream(Log(), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        var length = before.Length;
+        var bytes = await File.ReadAllBytesAsync(Log(), TestContext.Current.CancellationToken);
         await AppendAsync(new Acceptor(new AcceptorId(Node, StoreId)), 1);
-        Assert.Equal(length, before.Length);
-        Assert.True(new FileInfo(Log()).Length > length);
+        using var oldFile = new MemoryStream();
+        await before.CopyToAsync(oldFile, TestContext.Current.CancellationToken);
+        Assert.Equal(bytes, oldFile.ToArray());
+        Assert.NotEqual(bytes, await File.ReadAllBytesAsync(Log(), TestContext.Current.CancellationToken));
     }
 
     [Fact]
@@ -304,9 +336,9 @@ public sealed class DirectoryStoreTests : IDisposable
         {
             File.CreateSymbolicLink(link, "/dev/full");
             await FailAsync();
-            var size = new FileInfo(log).Length;
+            var bytes = await File.ReadAllBytesAsync(log, TestContext.Current.CancellationToken);
             await FailAsync();
-            Assert.Equal(size, new FileInfo(log).Length); // nothing is built on what a failed write left
+            Assert.Equal(bytes, await File.ReadAllBytesAsync(log, TestContext.Current.CancellationToken)); // nothing is built on what a failed write left
 
             File.Delete(link);
             await AppendAsync(store, written);
@@ -342,6 +374,13 @@ public sealed class DirectoryStoreTests : IDisposable
     }
 
     private DirectoryStore Open() => DirectoryStore.Open(_path, Node, StoreId, Values, SmallLog);
+
+    /// <summary>Reads the log without the zeros at its end, which opening the store removes.</summary>
+    private async Task<byte[]> ReadFramesAsync()
+    {
+        await Open().DisposeAsync();
+        return await File.ReadAllBytesAsync(Log(), TestContext.Current.CancellationToken);
+    }
 
     private string Log() => Assert.Single(Directory.GetFiles(_path, "log-*"));
 
