@@ -8,7 +8,7 @@ namespace Gossip.Coordination;
 internal sealed partial record CoordinationState : IRegisterState
 {
     /// <summary>
-    /// The gap between the highest known version of a lost register and the first version of its successor, the register that replaces it. The lost register
+    /// The gap between the highest known version of a lost register and the first version of the register that replaces it (its successor). The lost register
     /// may have reached later versions, but only in its last few seconds, which use far fewer versions than this gap.
     /// </summary>
     public const long SuccessorVersionGap = 1L << 32;

@@ -51,7 +51,7 @@ public sealed partial class GossipMessaging
     /// <remarks>
     /// Calls for different senders can run at the same time, so state that they share needs a lock or atomic operations. Best-effort messages are handled on a
     /// pool thread, so their calls can overlap with calls for the same sender's reliable messages. Some reliable messages are handled on a pool thread, too,
-    /// for example if they are compressed or middleware is registered.
+    /// for example if they are compressed or middleware is registered. They keep their order, apart from the two exceptions in <see cref="MessageOrdering"/>.
     /// </remarks>
     /// <exception cref="MessageTypeException">The type is not registered, or already has a message handler.</exception>
     public IDisposable HandleInline<T>(Action<T, NodeInstance> handler)

@@ -23,7 +23,8 @@ public sealed class MessagingOptions
     }
 
     /// <summary>
-    /// The number of messages that can wait for one handler, at least 0. The limit for all handlers together is 8/7 of this value. Default: 1024.
+    /// The number of messages that can wait for one handler, at least 0. Default: 1024. All handlers together can queue a seventh more, so that one full
+    /// queue leaves room for the other handlers.
     /// </summary>
     public int HandlerQueue { get; set; } = MessageLimits.DefaultQueue;
 

@@ -8,8 +8,8 @@ internal sealed partial class NodeRuntime
 {
     public void OnTlsRefused(in NodeEndpoint dialled, TlsRefusedException reason)
     {
-        // Fail the join here only for a TLS mismatch. If a certificate was refused, the join request stays unsent, so OnUndeliverable fails the join later.
-        // Failing it here as well could start the next join attempt, which OnUndeliverable would then fail by mistake.
+        // Fail the join here only if one side does not use TLS, or if the handshake failed. A refused certificate is different: the join request stays unsent,
+        // so OnUndeliverable fails the join later. Failing it here as well could start the next join attempt, which OnUndeliverable would then fail by mistake.
         if (!dialled.IsNone && reason.Fault == TlsFault.Mismatch)
         {
             Joiner.OnTlsRefused(dialled, reason);

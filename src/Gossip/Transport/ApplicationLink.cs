@@ -79,7 +79,7 @@ internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallbac
 
         public void Dispose()
         {
-            // Nothing was opened.
+            // There is nothing to release, because the caller of OpenAsync owns the link.
         }
 
         private static async Task DisposeLateStreamAsync(Task<Stream?> dialTask)

@@ -74,7 +74,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
 
         public void Dispose()
         {
-            // Nothing was opened.
+            // There is nothing to release, because the caller of OpenAsync owns the link.
         }
     }
 }

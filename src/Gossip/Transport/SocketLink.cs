@@ -86,7 +86,7 @@ internal sealed class SocketDial(NodeEndpoint target) : ILinkOpening
 
     public void Dispose()
     {
-        // Nothing was opened.
+        // There is nothing to release, because the caller of OpenAsync owns the link.
     }
 
     /// <summary>Connects a socket to <paramref name="target"/>.</summary>

@@ -7,8 +7,9 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     private const long MaxBytes = 32 * 1024 * 1024;
 
     /// <summary>
-    /// The maximum number of answers per round that carry the same delta to one client. A delta contains all changes of the round, so the answers to a burst
-    /// of n changes would otherwise carry n² changes. One copy is not enough, because a client ignores answers to changes that it has stopped waiting for.
+    /// The maximum number of answers to one client that repeat the same delta. A delta holds all changes of a round, and lets the client update its cached
+    /// value. Without this limit, the answers to n changes would each carry all n changes. The limit is above 1 because a client ignores an answer that comes
+    /// too late. If only that answer carried the delta, the client would miss it.
     /// </summary>
     private const int MaxDeltaCopies = 4;
 

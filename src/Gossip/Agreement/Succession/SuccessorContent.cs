@@ -1,6 +1,6 @@
 namespace Gossip.Agreement;
 
-/// <summary>The initial content of a successor, the register that replaces a lost one.</summary>
+/// <summary>The initial content of a successor. A successor is the register that replaces a lost one.</summary>
 /// <param name="Sessions">The stored results of changes to the lost register. They are kept so that a client's retry gets the original result.</param>
 /// <param name="Body">The change that copies the lost register's state into the empty successor.</param>
 /// <param name="Source">A description of where the state came from, for the log.</param>

@@ -4,9 +4,9 @@ using Gossip.Agreement;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// The timers of the coordinator, the node that proposes changes to the register (the agreed state of the locks and the store). The timers end leases that are
-/// not renewed, and remove entries whose time to live has passed. A register that replaces a lost one grants no locks at first, and the timers also end that
-/// pause. Does no I/O and reads no clock.
+/// The timers of the coordinator. The coordinator is the node that proposes changes to the register (the agreed state of the locks and the store). The timers
+/// end leases that are not renewed, and remove entries whose time to live has passed. A register that replaces a lost one grants no locks at first, and the
+/// timers also end that pause. Does no I/O and reads no clock.
 /// </summary>
 /// <remarks>
 /// A lease always expires for its holder first. The holder measures the lease from when it sent its last confirmed renewal. The coordinator measures it from

@@ -79,7 +79,7 @@ internal sealed class Disseminator
         ScheduleRound();
     }
 
-    /// <summary>Spreads an offer: a notice that members can fetch a broadcast that is too large to be a rumour.</summary>
+    /// <summary>Spreads an offer, which announces a broadcast that is too large to be a rumour. Members then fetch the broadcast.</summary>
     public void SpreadOffer(NodeId origin, ulong sequence, byte[] offer)
     {
         _user.Add(new RumourKey(RumourKind.Offer, MemberTable.LocalSlot, origin, sequence), payload: offer);

@@ -4,8 +4,8 @@ using Gossip.Primitives;
 namespace Gossip.Engine;
 
 /// <summary>
-/// The subject of a rumour, an update that is spread by gossip. Only broadcasts and offers store their bytes. Other rumours are encoded from the current
-/// state each time they are sent, so they are never stale.
+/// The kind of a rumour. A rumour is an update that is spread by gossip. Only broadcasts and offers store their bytes. Other rumours are encoded from the
+/// current state each time they are sent, so they are never stale.
 /// </summary>
 internal enum RumourKind
 {
@@ -21,13 +21,13 @@ internal enum RumourKind
     /// <summary>A user's broadcast.</summary>
     Broadcast,
 
-    /// <summary>A notice that members can fetch a user's broadcast that is too large to be a rumour.</summary>
+    /// <summary>Announces a user's broadcast that is too large to be a rumour. Members then fetch the broadcast.</summary>
     Offer,
 }
 
 /// <summary>
-/// Identifies a rumour. A queue holds at most one rumour per key. <c>Slot</c> is the index of the rumour's subject in the member table. <c>Source</c> is the
-/// accuser in an accusation, and the node that first sent the broadcast in a broadcast or an offer.
+/// Identifies a rumour. A queue holds at most one rumour per key. <c>Slot</c> is an index in the member table, and names the member that the rumour is about.
+/// For an accusation, <c>Source</c> is the accuser. For a broadcast or an offer, it is the node that first sent the broadcast.
 /// </summary>
 [StructLayout(LayoutKind.Auto)] // in declaration order, the fields would take 50 % more memory
 internal readonly record struct RumourKey(RumourKind Kind, int Slot, NodeId Source, ulong Sequence)

@@ -45,7 +45,10 @@ public sealed class GossipChannels : IAsyncDisposable
         _sending = Task.Run(SendAllAsync);
     }
 
-    /// <summary>Gets the received messages. Reliable messages with the same sender and type arrive in the order in which they were sent.</summary>
+    /// <summary>
+    /// Gets the received messages. Reliable messages with the same sender and type arrive in the order in which they were sent. For the two exceptions, see
+    /// <see cref="MessageOrdering"/>.
+    /// </summary>
     /// <remarks>
     /// A reliable message is reported to its sender as handled only after it has entered the channel. While the channel is full, messages wait in the
     /// handler queue. When that queue is also full, further messages are refused.

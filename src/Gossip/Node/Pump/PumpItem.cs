@@ -21,7 +21,7 @@ internal enum PumpItemKind
     Call,
 }
 
-/// <summary>An entry in the queue of the pump, the processing loop that runs the membership engine.</summary>
+/// <summary>An entry in the queue of the pump. The pump is the processing loop that runs the membership engine.</summary>
 internal readonly record struct PumpItem(PumpItemKind Kind)
 {
     public NodeEndpoint Endpoint { get; init; }

@@ -107,7 +107,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
 
         public void Dispose()
         {
-            // Nothing was opened.
+            // There is nothing to release, because the caller of OpenAsync owns the link.
         }
     }
 

@@ -87,7 +87,7 @@ internal sealed class WebDialer : IDisposable
 
         public void Dispose()
         {
-            // Nothing was opened.
+            // There is nothing to release, because the caller of OpenAsync owns the link.
         }
     }
 }
