@@ -24,6 +24,8 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
     private readonly ReadOnlySpan<byte> _buffer = buffer;
     private int _position; // moves to the end of the buffer when the input is malformed
     private int _start; // the offset of the current field
+    private int _bytesStart; // an offset and a length instead of a span, because copying a span that was just stored stalls the processor
+    private int _bytesLength;
 
     /// <summary>The offset just past the field that was read last.</summary>
     public readonly int Position => _position;
@@ -36,7 +38,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
     public ulong Number { get; private set; }
 
     /// <summary>The value of a length-delimited field.</summary>
-    public ReadOnlySpan<byte> Bytes { get; private set; }
+    public readonly ReadOnlySpan<byte> Bytes => _buffer.Slice(_bytesStart, _bytesLength);
 
     /// <summary>The current field with its key, as it was sent.</summary>
     public readonly ReadOnlySpan<byte> Encoded => _buffer[_start.._position];
@@ -59,7 +61,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
         Field = (int)(key >> WireTypeBits);
         Type = (WireType)(key & WireTypeMask);
         Number = 0;
-        Bytes = default;
+        _bytesLength = 0;
         var left = _buffer.Length - _position;
         switch (Type)
         {
@@ -85,7 +87,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
                     return Fail();
                 }
 
-                Bytes = _buffer.Slice(_position, (int)length);
+                (_bytesStart, _bytesLength) = (_position, (int)length);
                 _position += (int)length;
                 return true;
             default:

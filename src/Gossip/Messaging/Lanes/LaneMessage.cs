@@ -15,8 +15,13 @@ internal readonly struct LaneMessage
     private readonly MessagePayload _payload;
     private readonly TimeSpan _timeout;
 
-    public LaneMessage(MessageMode mode, int type, in MessagePayload payload, TimeSpan timeout) =>
-        (_mode, _type, _payload, _timeout) = (mode, type, payload, timeout);
+    public LaneMessage(MessageMode mode, int type, in MessagePayload payload, TimeSpan timeout)
+    {
+        _mode = mode;
+        _type = type;
+        _payload = payload;
+        _timeout = timeout;
+    }
 
     public LaneMessage(ReadOnlyMemory<byte> encoded) => Encoded = encoded;
 

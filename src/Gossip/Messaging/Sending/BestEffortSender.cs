@@ -16,25 +16,28 @@ internal sealed class BestEffortSender(
     MessagingCounters counters,
     QueueSpaceWaiter spaceWaiter)
 {
+    /// <summary>
+    /// Encodes a message for one member directly into a datagram, which is the most frequent case. Returns null when the message needs
+    /// <see cref="SendAsync(NodeId, int, in MessagePayload, SendOptions, CancellationToken)"/> instead.
+    /// </summary>
+    public SendResult? TrySendDirect(NodeId to, int type, in MessagePayload payload, SendOptions options)
+    {
+        if (host.View.Find(to) is not { IsLocal: false, IsPresent: true } member || options.Headers is not null
+            || FindOutbox(member, Envelope.BodySizeBound(payload, headers: null)) is not { } outbox
+            || (options.MayCompress && compression.ShouldCompress(payload)))
+        {
+            return null;
+        }
+
+        return outbox.TrySend(member, new LaneMessage(MessageMode.BestEffort, type, payload, MessageLimits.DefaultTimeout))
+            ? outbox.SentResult
+            : outbox.NotSentResult;
+    }
+
     /// <summary>Sends to one node. Completes at once, unless the message must travel on a connection whose send queue is full.</summary>
     public ValueTask<SendResult> SendAsync(NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var view = host.View;
-        if (view.Find(to) is not { IsLocal: false, IsPresent: true } member || options.Headers is not null
-            || FindOutbox(member, Envelope.BodySizeBound(payload, headers: null)) is not { } outbox
-            || (options.MayCompress && compression.ShouldCompress(payload)))
-        {
-            return EncodeAndSendAsync(view, to, type, payload, options, cancellationToken);
-        }
-
-        // The most frequent case: the message is encoded directly into a datagram.
-        var message = new LaneMessage(MessageMode.BestEffort, type, payload, MessageLimits.DefaultTimeout);
-        return new ValueTask<SendResult>(outbox.TrySend(member, message) ? outbox.SentResult : outbox.NotSentResult);
-    }
-
-    private ValueTask<SendResult> EncodeAndSendAsync(
-        ClusterView view, NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
         if (to == view.Local.Id)
         {
             return new ValueTask<SendResult>(new SendResult([]));

@@ -28,6 +28,7 @@ internal sealed class MessageSender(
             return SendToRecipientsAsync(target, type, payload, options, cancellationToken);
         }
 
+        SendResult? sent;
         try
         {
             if (options.Delivery == Delivery.Reliable)
@@ -40,12 +41,18 @@ internal sealed class MessageSender(
 
             // A best-effort send usually completes as soon as the message is passed to the network. Nothing outlives the call, so nothing is allocated.
             MessageLimits.Check(payload, options.Headers, options.Timeout);
-            return bestEffort.SendAsync(target.SingleNodeId, type, payload, options, cancellationToken);
+            sent = bestEffort.TrySendDirect(target.SingleNodeId, type, payload, options);
+            if (sent is null)
+            {
+                return bestEffort.SendAsync(target.SingleNodeId, type, payload, options, cancellationToken);
+            }
         }
         catch (Exception e)
         {
             return ValueTask.FromException<SendResult>(e); // like the async paths, report errors through the returned task
         }
+
+        return new ValueTask<SendResult>(sent);
     }
 
     /// <summary>

@@ -44,7 +44,8 @@ public readonly record struct TargetResult(NodeInstance Target, SendOutcome Outc
 /// <summary>The outcomes of a message at all its targets. Immutable, and possibly shared by messages with equal outcomes.</summary>
 public sealed class SendResult
 {
-    internal SendResult(ImmutableArray<TargetResult> targets) => Targets = targets;
+    internal SendResult(ImmutableArray<TargetResult> targets) =>
+        (Targets, Succeeded) = (targets, !targets.IsEmpty && targets.All(static target => target.Succeeded));
 
     /// <summary>The outcome for each target, ordered by node id.</summary>
     public ImmutableArray<TargetResult> Targets { get; }
@@ -53,7 +54,7 @@ public sealed class SendResult
     public bool IsEmpty => Targets.IsEmpty;
 
     /// <summary>Whether the message had at least one target, and succeeded at every target.</summary>
-    public bool Succeeded => !IsEmpty && Targets.All(target => target.Succeeded);
+    public bool Succeeded { get; }
 
     /// <summary>Formats the outcome at each target, for people and logs.</summary>
     /// <returns>For example <c>362a2e4f@4833: Handled, 9a1b22c0@4911: NoHandler (no handler for message type 200)</c>.</returns>
