@@ -157,7 +157,7 @@ internal sealed partial class AgreementEngine
         }
 
         PruneResponses();
-
+        _pendingTurns.OnPeers(IsPresent);
         ProcessOutput(now);
     }
 
@@ -263,8 +263,10 @@ internal sealed partial class AgreementEngine
         ProcessOutput(now);
     }
 
-    /// <summary>Asks the coordinator for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
-    public void TakeTurn(long ticket, long deadline) => _pendingTurns.Request(ticket, deadline, _client.Leader);
+    /// <summary>Asks the first voter that is present for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
+    /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>
+    public void TakeTurn(long ticket, long deadline) =>
+        _pendingTurns.Request(ticket, deadline, Configuration?.Acceptors.Select(static voter => voter.Node).FirstOrDefault(IsPresent) ?? default);
 
     /// <summary>Ends a turn that a caller on this node holds.</summary>
     public void EndTurn(ulong number) => _pendingTurns.End(number);
@@ -379,6 +381,8 @@ internal sealed partial class AgreementEngine
         one is null || (other is not null && (other.Lineage.Ordinal, other.Position.Revision).CompareTo((one.Lineage.Ordinal, one.Position.Revision)) > 0)
             ? other
             : one;
+
+    private bool IsPresent(NodeId node) => node == _setup.Self.Id || _peers.GetValueOrDefault(node) is { IsPresent: true };
 }
 
 /// <summary>Passes a request to an acceptor. See <see cref="Acceptor.Handle"/>.</summary>

@@ -15,25 +15,44 @@ public sealed class TableTurnTests
     [Fact]
     public async Task Writes_within_a_turn_never_lose()
     {
-        const int Writers = 24;
         await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
-        var tables = cluster.Nodes.Values.Select(static node => node.Table).ToArray();
-        for (var i = 0; i < tables.Length; i++)
+        Assert.True(await cluster.RunAsync(InsertAsync(cluster["a"].Table, "first"), Token));
+
+        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster.Nodes.Values));
+    }
+
+    /// <summary>A node learns the coordinator from its first write. Nodes that have not written yet must still share the queue with those that have.</summary>
+    [Fact]
+    public async Task New_node_shares_the_queue_after_the_coordinator_changed()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        Assert.True(await cluster.RunAsync(InsertAsync(cluster["a"].Table, "first"), Token));
+        var first = await FindFirstVoterAsync(cluster);
+        var other = cluster.Nodes.Keys.First(name => name != first);
+        cluster.Cut(first);
+        Assert.True(await cluster.RunAsync(InsertAsync(cluster[other].Table, "second"), Token));
+        cluster.Heal();
+        var added = await cluster.AddAsync("d", cancellationToken: Token);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Token);
+        Assert.Equal(first, await FindFirstVoterAsync(cluster));
+
+        Assert.DoesNotContain(false, await WriteInTurnsAsync([cluster[other], added]));
+    }
+
+    [Fact]
+    public async Task Turns_work_while_the_first_voter_is_dead()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        Assert.True(await cluster.RunAsync(InsertAsync(cluster["a"].Table, "first"), Token));
+        var first = await FindFirstVoterAsync(cluster);
+        await cluster.KillAsync(first);
+        await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(cluster.IdOf(first))?.IsPresent != true), cancellationToken: Token);
+        foreach (var (name, node) in cluster.Nodes)
         {
-            Assert.True(await cluster.RunAsync(InsertAsync(tables[i], $"first-{i}"), Token)); // a node learns the coordinator from its first write
+            Assert.True(await cluster.RunAsync(InsertAsync(node.Table, name), Token)); // a failover needs the clock
         }
 
-        var wins = await Task.WhenAll(Enumerable.Range(0, Writers).Select(async i =>
-        {
-            var table = tables[i % tables.Length];
-            await using var turn = await table.TakeTurnAsync(Token);
-            return await InsertAsync(table, $"row-{i}");
-        })).WaitAsync(TimeSpan.FromMinutes(1), Token);
-
-        Assert.DoesNotContain(false, wins);
-
-        static async Task<bool> InsertAsync(ITableClient table, string key) =>
-            await table.InsertRowAsync(key, new byte[] { 1 }, (await table.ReadAllAsync(Token)).Version, cancellationToken: Token);
+        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster.Nodes.Values));
     }
 
     [Fact]
@@ -47,4 +66,20 @@ public sealed class TableTurnTests
 
         Assert.NotSame(kept, next);
     }
+
+    private static async Task<string> FindFirstVoterAsync(GossipTestCluster cluster)
+    {
+        var status = await cluster["a"].GetTableStatusAsync(Token);
+        return cluster.Nodes.Keys.Single(name => cluster.IdOf(name) == status.Acceptors[0].Node);
+    }
+
+    private static Task<bool[]> WriteInTurnsAsync(IEnumerable<GossipNode> nodes) =>
+        Task.WhenAll(Enumerable.Repeat(nodes, 8).SelectMany(static all => all).Select(async (node, i) =>
+        {
+            await using var turn = await node.Table.TakeTurnAsync(Token);
+            return await InsertAsync(node.Table, $"row-{i}");
+        })).WaitAsync(TimeSpan.FromMinutes(1), Token);
+
+    private static async Task<bool> InsertAsync(ITableClient table, string key) =>
+        await table.InsertRowAsync(key, new byte[] { 1 }, (await table.ReadAllAsync(Token)).Version, cancellationToken: Token);
 }

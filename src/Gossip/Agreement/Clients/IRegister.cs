@@ -28,7 +28,7 @@ internal interface IRegister
     ValueTask<RegisterValue> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Waits for a turn in the coordinator's queue. Callers that read and then write take turns, so that their writes do not keep conflicting. Turns are
+    /// Waits for a turn in the queue that all nodes share. Callers that read and then write take turns, so that their writes do not keep conflicting. Turns are
     /// advisory: a caller can write without one.
     /// </summary>
     /// <param name="timeout">The longest time to wait. After that, the caller continues without a turn.</param>

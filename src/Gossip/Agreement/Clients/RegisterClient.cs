@@ -50,7 +50,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     public int WaitingCount => _pending.Count + _reads.WaitingCount;
 
     /// <summary>The node to which a change would be sent. None while no configuration is known.</summary>
-    public NodeId Leader => !_leader.IsNone || Configuration is null ? _leader : Configuration.Acceptors[0].Node;
+    private NodeId Leader => !_leader.IsNone || Configuration is null ? _leader : Configuration.Acceptors[0].Node;
 
     public long NextDeadline
     {

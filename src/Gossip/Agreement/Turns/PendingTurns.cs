@@ -52,6 +52,9 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     /// <summary>Handles a node that cannot be reached. Callers that asked that node for a turn continue without a turn.</summary>
     public void OnUnreachable(NodeId node) => Release(request => request.Asked == node);
 
+    /// <summary>Handles a change of the members. Callers that asked a node that has died or left continue without a turn.</summary>
+    public void OnPeers(Func<NodeId, bool> isPresent) => Release(request => !isPresent(request.Asked));
+
     public void OnTick(long now) => Release(request => request.Deadline <= now);
 
     public void Stop() => Release(static _ => true);

@@ -1,9 +1,9 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// The coordinator's queue of callers that want to read and then write. It lets one caller at a time do so, in request order, so that the writes do not
-/// conflict. That caller's period is called a turn. Turns are advisory: a turn can time out, a new coordinator starts with its own queue, and a caller may
-/// write without a turn. Pure (no I/O or clocks).
+/// The queue of callers that want to read and then write. One voter keeps it for the whole cluster. It lets one caller at a time do so, in request order, so
+/// that the writes do not conflict. That caller's period is called a turn. Turns are advisory: a turn can time out, another voter that takes over starts with
+/// an empty queue, and a caller may write without a turn. Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>Without turns, the last successful writer has an advantage: it learns of the new version one round earlier than writers on other nodes.</remarks>
 internal sealed class TurnQueue(AgreementOutbox outbox)

@@ -137,8 +137,7 @@ internal sealed partial class AgreementHost
     }
 
     /// <summary>
-    /// Ends a turn, the period in which one caller can read and then write without conflicts. If another node has become the coordinator since the turn was
-    /// granted, the old coordinator lets the turn expire.
+    /// Ends a turn, the period in which one caller can read and then write without conflicts.
     /// </summary>
     private void EndTurn(ulong number) => _pump.Post((engine, _) => engine.EndTurn(number));
 
