@@ -2,7 +2,7 @@ using Medallion.Threading;
 
 namespace Gossip.DistributedLock;
 
-internal sealed class ClusterReaderWriterLock(LockCalls read, LockCalls write) : IDistributedReaderWriterLock
+internal sealed class ClusterReaderWriterLock(ClusterLock read, ClusterLock write) : IDistributedReaderWriterLock
 {
     public string Name => read.Name;
 

@@ -29,13 +29,13 @@ public sealed class GossipLockProvider : IDistributedLockProvider, IDistributedS
     }
 
     /// <inheritdoc/>
-    public IDistributedLock CreateLock(string name) => new ClusterLock(new LockCalls(_locks, name, new LockOptions()));
+    public IDistributedLock CreateLock(string name) => new ClusterLock(_locks, name, new LockOptions());
 
     /// <inheritdoc/>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
-        new ClusterSemaphore(new LockCalls(_locks, name, new LockOptions { Permits = maxCount }));
+        new ClusterLock(_locks, name, new LockOptions { Permits = maxCount });
 
     /// <inheritdoc/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
-        new ClusterReaderWriterLock(new LockCalls(_locks, name, new LockOptions { Shared = true }), new LockCalls(_locks, name, new LockOptions()));
+        new ClusterReaderWriterLock(new ClusterLock(_locks, name, new LockOptions { Shared = true }), new ClusterLock(_locks, name, new LockOptions()));
 }
