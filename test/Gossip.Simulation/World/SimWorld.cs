@@ -8,8 +8,8 @@ namespace Gossip.Simulation;
 /// and then the content of the outbox.
 /// </summary>
 /// <remarks>
-/// With 300 nodes and more, cache misses take most of the time, because nine of ten messages repeat what a node knows. Neither a
-/// hash set of known messages, nor other sizes of the garbage collector's generations, nor fewer rumours helped.
+/// With 300 nodes and more, cache misses take most of the time, because nine of ten messages repeat what a node knows. A hash set of known
+/// messages does not help, and neither do fewer rumours.
 /// </remarks>
 internal sealed class SimWorld
 {
