@@ -258,15 +258,15 @@ internal sealed partial class AgreementEngine
     {
         _proposer.OnUnreachable(now, node);
         _client.OnUnreachable(now, node);
-        _pendingTurns.OnUnreachable(node);
+        _pendingTurns.OnUnreachable(now, node);
         ReplaceCoordinator(now, node);
         ProcessOutput(now);
     }
 
     /// <summary>Asks the first voter that is present for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
     /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>
-    public void TakeTurn(long ticket, long deadline) =>
-        _pendingTurns.Request(ticket, deadline, Configuration?.Acceptors.Select(static voter => voter.Node).FirstOrDefault(IsPresent) ?? default);
+    public void TakeTurn(long now, long ticket, long deadline) =>
+        _pendingTurns.Request(now, ticket, deadline, (Configuration?.Acceptors ?? []).Select(static voter => voter.Node).Where(IsPresent));
 
     /// <summary>Ends a turn that a caller on this node holds.</summary>
     public void EndTurn(ulong number) => _pendingTurns.End(number);

@@ -146,7 +146,7 @@ internal sealed class AgreementWire
                 node.Engine.Read(_now, ++_ticket, _now + Timeout);
                 break;
             case 2:
-                node.Engine.TakeTurn(++_ticket, _now + Timeout);
+                node.Engine.TakeTurn(_now, ++_ticket, _now + Timeout);
                 break;
             case 3 when node.Turns.TryDequeue(out var turn):
                 node.Engine.EndTurn(turn);

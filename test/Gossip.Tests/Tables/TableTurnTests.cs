@@ -10,7 +10,6 @@ public sealed class TableTurnTests
 
     /// <summary>
     /// All nodes read and write at the same time. Without turns most writes would lose, because each one outdates the versions that the others have read.
-    /// The clock stands still, so no turn expires on a busy machine.
     /// </summary>
     [Fact]
     public async Task Writes_within_a_turn_never_lose()
@@ -18,7 +17,7 @@ public sealed class TableTurnTests
         await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
         Assert.True(await cluster.RunAsync(InsertAsync(cluster["a"].Table, "first"), Token));
 
-        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster.Nodes.Values));
+        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster, cluster.Nodes.Values));
     }
 
     /// <summary>A node learns the coordinator from its first write. Nodes that have not written yet must still share the queue with those that have.</summary>
@@ -32,11 +31,12 @@ public sealed class TableTurnTests
         cluster.Cut(first);
         Assert.True(await cluster.RunAsync(InsertAsync(cluster[other].Table, "second"), Token));
         cluster.Heal();
+        await cluster.UntilAsync(() => cluster.Nodes.Values.All(static node => node.View.Present.Count() == 3), cancellationToken: Token);
         var added = await cluster.AddAsync("d", cancellationToken: Token);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Token);
         Assert.Equal(first, await FindFirstVoterAsync(cluster));
 
-        Assert.DoesNotContain(false, await WriteInTurnsAsync([cluster[other], added]));
+        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster, [cluster[other], added]));
     }
 
     [Fact]
@@ -52,7 +52,17 @@ public sealed class TableTurnTests
             Assert.True(await cluster.RunAsync(InsertAsync(node.Table, name), Token)); // a failover needs the clock
         }
 
-        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster.Nodes.Values));
+        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster, cluster.Nodes.Values));
+    }
+
+    [Fact]
+    public async Task Client_gets_its_turn()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        var client = await cluster.AddAsync("client", static options => options.Client = true, Token);
+        Assert.True(await cluster.RunAsync(InsertAsync(client.Table, "first"), Token));
+
+        Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster, [cluster["a"], client]));
     }
 
     [Fact]
@@ -73,12 +83,21 @@ public sealed class TableTurnTests
         return cluster.Nodes.Keys.Single(name => cluster.IdOf(name) == status.Acceptors[0].Node);
     }
 
-    private static Task<bool[]> WriteInTurnsAsync(IEnumerable<GossipNode> nodes) =>
-        Task.WhenAll(Enumerable.Repeat(nodes, 8).SelectMany(static all => all).Select(async (node, i) =>
+    /// <summary>Writes from all nodes at the same time. The clock stands still meanwhile, so no turn expires on a busy machine.</summary>
+    private static async Task<bool[]> WriteInTurnsAsync(GossipTestCluster cluster, IEnumerable<GossipNode> nodes)
+    {
+        bool[]? wins = null;
+
+        // The cluster does not advance its clock while it evaluates a condition.
+        await cluster.UntilAsync(() => (wins = WriteAllAsync().GetAwaiter().GetResult()) is not null, cancellationToken: Token);
+        return wins!;
+
+        Task<bool[]> WriteAllAsync() => Task.WhenAll(Enumerable.Repeat(nodes, 8).SelectMany(static all => all).Select(async (node, i) =>
         {
             await using var turn = await node.Table.TakeTurnAsync(Token);
             return await InsertAsync(node.Table, $"row-{i}");
         })).WaitAsync(TimeSpan.FromMinutes(1), Token);
+    }
 
     private static async Task<bool> InsertAsync(ITableClient table, string key) =>
         await table.InsertRowAsync(key, new byte[] { 1 }, (await table.ReadAllAsync(Token)).Version, cancellationToken: Token);

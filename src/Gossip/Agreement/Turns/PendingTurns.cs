@@ -6,15 +6,26 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
 {
+    /// <summary>
+    /// How long a voter is skipped after a request could not reach it. Gossip may still show that voter as alive, if only its link to this node is cut. Each
+    /// caller would then wait for the connection attempt to fail.
+    /// </summary>
+    public static readonly TimeSpan SkipTime = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<ulong, (long Ticket, long Deadline, NodeId Asked)> _waiting = [];
     private readonly Dictionary<ulong, NodeId> _held = [];
+    private (NodeId Voter, long Until) _skipped;
     private ulong _lastNumber;
 
     public long NextDeadline => _waiting.Count == 0 ? long.MaxValue : _waiting.Values.Min(request => request.Deadline);
 
-    /// <summary>Requests a turn from <paramref name="node"/>. If no node is given, the caller continues at once without a turn.</summary>
-    public void Request(long ticket, long deadline, NodeId node)
+    /// <summary>
+    /// Requests a turn from the first of <paramref name="voters"/> that has not just been unreachable. If there is no such voter, the caller continues at once
+    /// without a turn.
+    /// </summary>
+    public void Request(long now, long ticket, long deadline, IEnumerable<NodeId> voters)
     {
+        var node = voters.FirstOrDefault(voter => voter != _skipped.Voter || now >= _skipped.Until);
         if (node.IsNone)
         {
             Finish(ticket, 0);
@@ -50,7 +61,14 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     }
 
     /// <summary>Handles a node that cannot be reached. Callers that asked that node for a turn continue without a turn.</summary>
-    public void OnUnreachable(NodeId node) => Release(request => request.Asked == node);
+    public void OnUnreachable(long now, NodeId node)
+    {
+        if (_waiting.Values.Any(request => request.Asked == node))
+        {
+            _skipped = (node, now + SkipTime.Ticks);
+            Release(request => request.Asked == node);
+        }
+    }
 
     /// <summary>Handles a change of the members. Callers that asked a node that has died or left continue without a turn.</summary>
     public void OnPeers(Func<NodeId, bool> isPresent) => Release(request => !isPresent(request.Asked));

@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Sends best-effort messages to one node as datagrams. The caller's thread sends the first message of a burst at once. Later messages are collected into a
-/// batch, which a pool thread sends a few microseconds later. If the batch is full, the caller's thread sends it. Thread-safe.
+/// batch, which a pool thread sends as soon as it gets a core. If the batch is full, the caller's thread sends it. Thread-safe.
 /// </summary>
 internal sealed class DatagramOutbox(IMessagingHost host, NodeInstance target, MessagingCounters counters) : IThreadPoolWorkItem
 {

@@ -114,7 +114,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             (engine, now) =>
             {
                 _turns.Add(++_lastTicket, turn);
-                engine.TakeTurn(_lastTicket, now + timeout.Ticks);
+                engine.TakeTurn(now, _lastTicket, now + timeout.Ticks);
             },
             runInline: true);
         try

@@ -47,7 +47,9 @@ internal sealed class AgreementLinks(
 
     public bool Send(ProposalAnswer answer) => Send(answer.Id.Session, MessageKind.ProposalAnswer, ProposalFormat.Encode(answer));
 
-    public bool Send(NodeId to, TurnMessage message) => Send(to, MessageKind.Turn, message.Turn.Owner.Generation, TurnFormat.Encode(message));
+    public bool Send(NodeId to, TurnMessage message) => message.Step == TurnStep.Grant
+        ? Send(message.Turn.Owner, MessageKind.Turn, TurnFormat.Encode(message)) // the owner may be a client
+        : Send(to, MessageKind.Turn, message.Turn.Owner.Generation, TurnFormat.Encode(message));
 
     /// <summary>
     /// Sends a message to a specific generation of a node. Clients are not in the cluster view, so a client gets the message on the connection that it

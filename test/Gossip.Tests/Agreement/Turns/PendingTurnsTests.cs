@@ -1,0 +1,53 @@
+using Gossip.Agreement;
+using Xunit;
+
+namespace Gossip.Tests.Agreement.Turns;
+
+/// <summary>A caller never waits for a voter that is known to give no answer.</summary>
+public sealed class PendingTurnsTests
+{
+    private static readonly NodeId First = new(1);
+    private static readonly NodeId Second = new(2);
+
+    private readonly AgreementOutbox _outbox = new();
+    private readonly PendingTurns _turns;
+
+    public PendingTurnsTests() => _turns = new PendingTurns(AgreementCluster.Life(9), _outbox);
+
+    [Fact]
+    public void Voter_that_a_request_did_not_reach_is_skipped_for_a_while()
+    {
+        Assert.Equal(First, Ask(now: 0));
+        _turns.OnUnreachable(now: 0, First);
+
+        Assert.Equal([(0L, 0UL)], _outbox.GrantedTurns);
+        Assert.Equal(Second, Ask(PendingTurns.SkipTime.Ticks - 1));
+        Assert.Equal(First, Ask(PendingTurns.SkipTime.Ticks));
+    }
+
+    [Fact]
+    public void Voter_whose_idle_connection_ended_is_still_asked()
+    {
+        _turns.OnUnreachable(now: 0, First);
+
+        Assert.Equal(First, Ask(now: 1));
+    }
+
+    [Fact]
+    public void Caller_continues_without_a_turn_when_its_voter_dies()
+    {
+        Ask(now: 0);
+        _turns.OnPeers(static _ => true);
+        Assert.Empty(_outbox.GrantedTurns);
+
+        _turns.OnPeers(static node => node != First);
+        Assert.Equal([(0L, 0UL)], _outbox.GrantedTurns);
+    }
+
+    /// <summary>Requests a turn, and returns the voter that was asked.</summary>
+    private NodeId Ask(long now)
+    {
+        _turns.Request(now, ticket: now, deadline: long.MaxValue, [First, Second]);
+        return _outbox.Turns[^1].To;
+    }
+}
