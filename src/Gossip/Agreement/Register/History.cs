@@ -33,18 +33,19 @@ internal sealed class History
         }
 
         var position = delta.Base;
+        Batch? previous = null;
         foreach (var batch in delta.Batches)
         {
             if (!batch.IsIdentity)
             {
+                position = previous is null ? position : position.After(previous); // computed late, so that the last batch is not hashed
+                previous = batch;
                 _batches.Enqueue((position, batch));
                 _bytes += batch.Encoded.Length;
                 while (_batches.Count > Capacity || (_bytes > MaxBytes && _batches.Count > 1))
                 {
                     _bytes -= _batches.Dequeue().Batch.Encoded.Length;
                 }
-
-                position = position.After(batch);
             }
         }
 

@@ -17,8 +17,8 @@ internal sealed class DirectoryStore : IAcceptorStore
     private const int Overhead = 16;
 
     /// <summary>
-    /// Zeros that extend the log beyond its last frame, so that the next frames do not change the size of the file. That makes a flush about a third faster on
-    /// ext4. Recovery removes the zeros, as it would remove an incomplete frame.
+    /// Zeros that extend the log beyond its last frame, so that the next frames do not change the size of the file. On ext4, that saves a third to a half of
+    /// the time of a flush. Recovery removes the zeros, as it would remove an incomplete frame.
     /// </summary>
     private static readonly byte[] Reserve = new byte[64 * 1024];
 
