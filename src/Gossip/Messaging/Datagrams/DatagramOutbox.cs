@@ -116,7 +116,7 @@ internal sealed class DatagramOutbox(IMessagingHost host, NodeInstance target, M
         Flush();
 
         // More messages are likely. If another thread is waiting for this core, letting it run first makes the next batch larger. On two busy cores, that
-        // raises the rate by a quarter. On an idle core, the call returns at once.
+        // raises the rate by 10 to 25 %. On an idle core, the call returns at once.
         Thread.Yield();
         host.Defer(this);
     }
