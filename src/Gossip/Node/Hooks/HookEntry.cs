@@ -17,6 +17,9 @@ internal sealed class HookEntry : IDisposable
     private readonly HookFeed _feed;
     private readonly ILogger _logger;
     private readonly Func<NodeEvent, CancellationToken, ValueTask> _hook;
+    private readonly Lock _viewGate = new();
+    private ViewFeed? _views;
+    private ClusterView? _forwardedView; // the latest view whose changes are queued
     private long _bytes;
 
     public HookEntry(HookFeed feed, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
@@ -45,7 +48,31 @@ internal sealed class HookEntry : IDisposable
     }
 
     /// <summary>Starts forwarding member changes to the hook.</summary>
-    public void Watch(ViewFeed views) => _ = Task.Run(() => WatchAsync(views));
+    public void Watch(ViewFeed views)
+    {
+        Volatile.Write(ref _views, views);
+        ForwardMemberChanges();
+        _ = Task.Run(() => WatchAsync(views));
+    }
+
+    /// <summary>Queues the member changes that the hook has not been given yet. Does nothing before <see cref="Watch"/>.</summary>
+    public void ForwardMemberChanges()
+    {
+        lock (_viewGate)
+        {
+            if (Volatile.Read(ref _views)?.Current is not { } view)
+            {
+                return;
+            }
+
+            foreach (var change in ViewFeed.Compare(_forwardedView, view))
+            {
+                Enqueue(new MemberChanged(change));
+            }
+
+            _forwardedView = view;
+        }
+    }
 
     /// <summary>Accepts no further events. The hook still receives the events that are already queued.</summary>
     public void Complete() => _queue.Writer.TryComplete();
@@ -99,9 +126,9 @@ internal sealed class HookEntry : IDisposable
     {
         try
         {
-            await foreach (var change in views.ReadChangesAsync(_removed.Token).ConfigureAwait(false))
+            await foreach (var _ in views.ReadAsync(_removed.Token).ConfigureAwait(false))
             {
-                Enqueue(new MemberChanged(change));
+                ForwardMemberChanges();
             }
         }
         catch (OperationCanceledException)

@@ -59,6 +59,12 @@ internal sealed class HookFeed(ILogger logger) : IMessagingHooks
     {
         foreach (var entry in _entries)
         {
+            if (nodeEvent is NodeStateChanged)
+            {
+                // Member changes are normally forwarded by a background task. It may be behind, and after the stop the queue accepts nothing.
+                entry.ForwardMemberChanges();
+            }
+
             if (entry.Wants(nodeEvent.GetType()))
             {
                 entry.Enqueue(nodeEvent);

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Gossip.Node;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Gossip.Tests.Node.Hooks;
@@ -37,6 +39,29 @@ public sealed class HookFeedTests
         var others = changes.Where(change => change.Member.Id == other.Id).ToArray();
         Assert.Equal(ClusterChangeKind.Added, others[0].Kind);
         Assert.Equal(MemberState.Left, others[^1].Member.State);
+    }
+
+    [Fact]
+    public async Task Member_change_just_before_the_stop_reaches_the_hook_first()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var node = cluster.Nodes.First();
+        var views = new ViewFeed(node.View);
+        var other = await cluster.AddAsync(options => options.Seeds.Add(LocalCluster.Address(node)));
+        await node.SeesAsync(other.Id, MemberState.Alive);
+        var feed = new HookFeed(NullLogger.Instance);
+        var heard = new ConcurrentQueue<NodeEvent>();
+        using var hook = feed.Add<NodeEvent>((happened, _) => Note(heard, happened));
+
+        feed.Watch(views);
+        views.Publish(node.View);
+        views.Complete();
+        feed.Publish(new NodeStateChanged(GossipNodeState.Stopping, GossipNodeState.Stopped));
+        feed.Complete();
+
+        await Awaiting.UntilAsync(() => heard.OfType<NodeStateChanged>().Any());
+        Assert.Contains(heard.OfType<MemberChanged>(), happened => happened.Change.Member.Id == other.Id);
+        Assert.IsType<NodeStateChanged>(heard.Last());
     }
 
     [Fact]
