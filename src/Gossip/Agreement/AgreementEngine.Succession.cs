@@ -173,7 +173,8 @@ internal sealed partial class AgreementEngine
         return new SuccessorContent(
             best.Value?.Sessions ?? Sessions.None,
             state.CreateSuccessorChange(height),
-            best.Value is null ? "an empty state" : $"copy {best.Position} of epoch {best.Register.Epoch}, held by {best.From}");
+            best.Value is null ? "an empty state" : $"copy {best.Position} of epoch {best.Register.Epoch}, held by {best.From}",
+            best.Value?.Forgotten ?? 0);
     }
 
     private bool TryBind(long now, BootstrapList list, AcceptorId voter, Lineage lost)

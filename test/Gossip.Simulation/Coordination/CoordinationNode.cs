@@ -164,8 +164,10 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     }
 
     /// <summary>Submits an operation of a user.</summary>
-    public void Write(CoordinationChange change, TimeSpan timeout, Action<CoordinationResult?> then) =>
-        Begin((engine, now, ticket) => engine.Change(now, ticket, OperationFormat.Encode(change), now + timeout.Ticks), result => then(ResultOf(result)));
+    public void Write(CoordinationChange change, TimeSpan timeout, Action<CoordinationResult?> then) => Change(change, timeout, result => then(ResultOf(result)));
+
+    public void Change(CoordinationChange change, TimeSpan timeout, Action<ClientResult> then) =>
+        Begin((engine, now, ticket) => engine.Change(now, ticket, OperationFormat.Encode(change), now + timeout.Ticks), then);
 
     public void Read(TimeSpan timeout, Action<CoordinationState?> then) =>
         Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), result => then(world.Plant.StateOf(result.Value?.State)));
@@ -266,15 +268,16 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         }
     }
 
-    private void OnProposal(Proposal proposal)
+    public void OnProposal(Proposal proposal)
     {
+        world.OnProposal(proposal);
         if (world.Plant.AnswersAlone(this, proposal.Change))
         {
             Answer(new ProposalAnswer(proposal.Change.Id, Verdict.Decided, OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Done, 0))));
             return;
         }
 
-        Call((engine, now) => engine.OnProposal(now, proposal));
+        Call((engine, now) => engine.OnProposal(now, world.Plant.Receive(proposal)));
     }
 
     private void Answer(ProposalAnswer answer) => world.Send(Index, answer.Id.Session.Id, node =>

@@ -26,6 +26,9 @@ internal class CoordinationPlant
 
     public virtual IRegisterMaintenance Keeper(IRegisterMaintenance counts) => counts;
 
+    /// <summary>Replaces a proposal that a node receives.</summary>
+    public virtual Proposal Receive(Proposal proposal) => proposal;
+
     /// <summary>Whether a coordinator answers a change without a round.</summary>
     public virtual bool AnswersAlone(CoordinationNode node, Change change) => false;
 

@@ -23,6 +23,8 @@ internal sealed class CoordinationWorld
         }
     }
 
+    public event Action<Proposal>? ProposalArrived;
+
     public CoordinationSetup Setup { get; }
 
     public CoordinationPlant Plant { get; }
@@ -50,6 +52,8 @@ internal sealed class CoordinationWorld
     public bool IsCalm { get; set; }
 
     public void Start() => Nodes.ForEach(static node => node.Start());
+
+    public void OnProposal(Proposal proposal) => ProposalArrived?.Invoke(proposal);
 
     public void At(long at, Action action) => _events.Enqueue(action, (Math.Max(at, Now), _order++));
 

@@ -26,7 +26,7 @@ public sealed class RegisterSimulationTests
             return; // a sample is too small for everything to happen in it
         }
 
-        foreach (var happening in RegisterCounts.All.Except([Happening.RecordsLost, Happening.Unknown, Happening.NewcomerKilled, Happening.TurnedBack, Happening.FoundedUnheard, Happening.DirectoryRemoved]))
+        foreach (var happening in RegisterCounts.All.Except([Happening.RecordsLost, Happening.Unknown, Happening.Forgotten, Happening.NewcomerKilled, Happening.TurnedBack, Happening.FoundedUnheard, Happening.DirectoryRemoved]))
         {
             Assert.True(campaign.Counts[happening] > 0, $"no {happening}");
         }

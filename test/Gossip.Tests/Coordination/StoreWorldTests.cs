@@ -23,14 +23,11 @@ public sealed class StoreWorldTests
     }
 
     [Fact]
-    public void Simulation_detects_a_refusal_whose_result_is_forgotten()
-    {
-        var violations = new[] { 44, 66, 113, 254 }.Count(seed =>
-        {
-            StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, new ForgottenRefusal());
-            return violation is not null;
-        });
+    public void Simulation_detects_a_refusal_whose_result_is_forgotten() => AssertDetected(static () => new ForgottenRefusal());
 
-        Assert.NotEqual(0, violations);
-    }
+    private static void AssertDetected(Func<CoordinationPlant> plant) => Assert.Contains(Enumerable.Range(1, 1000), seed =>
+    {
+        StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, plant());
+        return violation is not null;
+    });
 }

@@ -54,4 +54,7 @@ internal enum ClientStatus
 
     /// <summary>The node stopped after it had sent the change. The change may have been applied already, or may be applied later.</summary>
     Abandoned,
+
+    /// <summary>The change was refused, because an earlier attempt may have been applied and its result is no longer stored.</summary>
+    Forgotten,
 }

@@ -20,6 +20,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     private QuorumRead? _query;
     private ulong _tag = FirstTag;
     private uint _nextDataSource;
+    private long _queriedAt;
     private long _retryAt = long.MaxValue;
     private TimeSpan _timeout = timing.Timeout;
     private bool _confirming;
@@ -30,6 +31,9 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
     /// <summary>The ballot in which <see cref="Known"/>, the latest value that this node knows, was chosen.</summary>
     public Ballot KnownBallot { get; private set; }
+
+    /// <summary>The serial for new changes. Reads renew it, so that a change after a read needs no extra round.</summary>
+    public RecentSerial Serial { get; } = new();
 
     public int WaitingCount => _queued.Count + _inFlight.Count;
 
@@ -88,7 +92,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         _silent = [.. configuration.Acceptors];
         _unreachable.Clear();
         _query = QuorumRead.Begin(register, configuration, Known, dataSource, ++_tag, outbox.Requests);
-        _retryAt = now + _timeout.Ticks;
+        (_queriedAt, _retryAt) = (now, now + _timeout.Ticks);
     }
 
     /// <summary>Handles a reply. Returns true if the query is inconclusive, so that a proposer must run a Paxos round to determine the current value.</summary>
@@ -103,6 +107,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         switch (_query.OnReply(reply, out var value))
         {
             case ReadStatus.Current when !value!.Lineage.IsNone: // a register that does not exist yet cannot be read
+                Serial.Set(_queriedAt, value.Serial);
                 CompleteReads(value, ((Report)reply).Accepted);
                 return false;
             case ReadStatus.Undecided:

@@ -13,6 +13,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public long BeganAt { get; init; }
 
+    /// <summary>See <see cref="Proposal.After"/>. Once it is a serial, all retries must keep it.</summary>
+    public long After { get; set; }
+
     public NodeId Target { get; set; }
 
     public bool IsSent { get; set; }

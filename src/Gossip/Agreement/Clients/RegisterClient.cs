@@ -78,6 +78,11 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             return;
         }
 
+        if (register.Id != Register.Id)
+        {
+            _reads.Serial.Set(now, Proposal.NoSerial); // the serials of unrelated registers cannot be compared
+        }
+
         (Register, Configuration) = (register, configuration);
         _leader = default;
         foreach (var pending in _pending.Values)
@@ -131,6 +136,11 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             return;
         }
 
+        if (answer.Serial != Proposal.NoSerial)
+        {
+            _reads.Serial.Set(now, answer.Serial);
+        }
+
         switch (answer.Verdict)
         {
             case Verdict.Decided:
@@ -140,6 +150,13 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             case Verdict.Stale:
                 // The result has been discarded, so a retry cannot get it either. This happens only if two processes share one identity.
                 CompleteWithAnswer(now, pending, ClientStatus.Unknown, answer);
+                break;
+            case Verdict.Forgotten:
+                CompleteWithAnswer(now, pending, ClientStatus.Forgotten, answer);
+                break;
+            case Verdict.NeedsSerial when pending.After == Proposal.NoSerial:
+                (_leader, _answeredAt) = (from, now);
+                Send(now, pending, takeOver: false);
                 break;
             case var _ when from != pending.Target:
                 break; // the change has since been sent to another node
@@ -336,10 +353,11 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         pending.IsPausing = false;
         pending.TakeOverOnRetry = true;
         pending.RetryAt = now + pending.AttemptTimeout.Ticks + random.NextTicks(pending.AttemptTimeout.Ticks / 2);
+        pending.After = pending.After == Proposal.NoSerial ? _reads.Serial.Get(now) : pending.After;
         var change = new Change(pending.Id, FirstOutstanding, pending.Body);
         var remaining = TimeSpan.FromTicks(pending.Deadline - now);
         var registerId = Register.Epoch > 0 ? Register.Id : Guid.Empty;
-        outbox.Proposals.Add((pending.Target, new Proposal(change, remaining, takeOver, Known?.Position ?? Position.None, registerId)));
+        outbox.Proposals.Add((pending.Target, new Proposal(change, remaining, takeOver, Known?.Position ?? Position.None, registerId, pending.After)));
     }
 
     private void ForgetLeader(NodeId node)

@@ -6,7 +6,15 @@ namespace Gossip.Agreement;
 /// <param name="TakeOver">Whether to take over even if another proposer seems to be active, because that proposer did not answer the client.</param>
 /// <param name="Known">The position (revision and digest) of the latest value that the client has. The answer can then carry a delta from that value.</param>
 /// <param name="Register">The incarnation of the register that the client uses. A proposer of any other register refuses the change. Empty if unknown.</param>
-internal sealed record Proposal(Change Change, TimeSpan Remaining, bool TakeOver, Position Known, Guid Register = default);
+/// <param name="After">
+/// The <see cref="RegisterValue.Serial"/> of a value that was chosen before any attempt could apply the change. The proposer refuses the change if a later
+/// result has been forgotten. Null if the client has an older library version, whose changes are not checked.
+/// </param>
+internal sealed record Proposal(Change Change, TimeSpan Remaining, bool TakeOver, Position Known, Guid Register = default, long? After = null)
+{
+    /// <summary>The value of <see cref="After"/> while the client has no recent serial. The proposer answers with one, and does not apply the change.</summary>
+    public const long NoSerial = 0;
+}
 
 /// <summary>A proposer's answer to a <see cref="Proposal"/>.</summary>
 /// <param name="Id">The identity of the change. Its session names the node that receives the answer.</param>
@@ -18,5 +26,12 @@ internal sealed record Proposal(Change Change, TimeSpan Remaining, bool TakeOver
 /// a delta only if recent batches are enough to bring the client up to date.
 /// </param>
 /// <param name="Ballot">The ballot in which the value was chosen.</param>
+/// <param name="Serial">The serial of the value that the change's round chose, if there was such a round and the client uses serials.</param>
 internal sealed record ProposalAnswer(
-    ChangeId Id, Verdict Verdict, ReadOnlyMemory<byte> Result = default, NodeInstance Leader = default, ValueDelta? Delta = null, Ballot Ballot = default);
+    ChangeId Id,
+    Verdict Verdict,
+    ReadOnlyMemory<byte> Result = default,
+    NodeInstance Leader = default,
+    ValueDelta? Delta = null,
+    Ballot Ballot = default,
+    long Serial = Proposal.NoSerial);

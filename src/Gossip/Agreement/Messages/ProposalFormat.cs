@@ -11,6 +11,9 @@ internal sealed class ProposalFormat(ValueFormat values)
     private const int KnownField = 4;
     private const int RegisterField = 5;
 
+    /// <summary>Holds <see cref="Proposal.After"/> plus one, because a field with 0 is not written.</summary>
+    private const int AfterField = 6;
+
     private const int SessionField = 1;
     private const int SequenceField = 2;
     private const int VerdictField = 3;
@@ -18,6 +21,7 @@ internal sealed class ProposalFormat(ValueFormat values)
     private const int LeaderField = 5;
     private const int DeltaField = 6;
     private const int BallotField = 7;
+    private const int SerialField = 8;
 
     private const int Overhead = 256;
 
@@ -31,7 +35,7 @@ internal sealed class ProposalFormat(ValueFormat values)
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Proposal proposal)
     {
         Change? change = null;
-        ulong remaining = 0;
+        ulong remaining = 0, after = 0;
         var takeOver = false;
         var known = Position.None;
         Guid register = default;
@@ -56,18 +60,21 @@ internal sealed class ProposalFormat(ValueFormat values)
                 case RegisterField:
                     good = AgreementFields.TryReadGuid(reader.Bytes, out register);
                     break;
+                case AfterField:
+                    reader.Read(ref after);
+                    break;
             }
         }
 
-        good &= !reader.Malformed && change is not null && remaining <= long.MaxValue;
-        proposal = good ? new Proposal(change!, new TimeSpan((long)remaining), takeOver, known, register) : null!;
+        good &= !reader.Malformed && change is not null && remaining <= long.MaxValue && after <= long.MaxValue;
+        proposal = good ? new Proposal(change!, new TimeSpan((long)remaining), takeOver, known, register, after == 0 ? null : (long)after - 1) : null!;
         return good;
     }
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out ProposalAnswer answer)
     {
         NodeInstance session = default, leader = default;
-        ulong sequence = 0, verdict = 0;
+        ulong sequence = 0, verdict = 0, serial = 0;
         ReadOnlySpan<byte> result = default;
         ValueDelta? delta = null;
         var ballot = Ballot.None;
@@ -98,11 +105,14 @@ internal sealed class ProposalFormat(ValueFormat values)
                 case BallotField:
                     good = AgreementFields.TryReadBallot(reader.Bytes, out ballot);
                     break;
+                case SerialField:
+                    reader.Read(ref serial);
+                    break;
             }
         }
 
-        good &= !reader.Malformed && verdict is >= (ulong)Verdict.Decided and <= (ulong)Verdict.NoRegister;
-        answer = good ? new ProposalAnswer(new ChangeId(session, sequence), (Verdict)verdict, result.ToArray(), leader, delta, ballot) : null!;
+        good &= !reader.Malformed && verdict is >= (ulong)Verdict.Decided and <= (ulong)Verdict.Forgotten && serial < long.MaxValue;
+        answer = good ? new ProposalAnswer(new ChangeId(session, sequence), (Verdict)verdict, result.ToArray(), leader, delta, ballot, (long)serial) : null!;
         return good;
     }
 
@@ -116,6 +126,8 @@ internal sealed class ProposalFormat(ValueFormat values)
         {
             AgreementFields.Write(ref writer, RegisterField, proposal.Register);
         }
+
+        writer.Number(AfterField, (ulong)(proposal.After + 1 ?? 0));
     }
 
     private static void Write(ref WireWriter writer, ProposalAnswer answer)
@@ -130,5 +142,7 @@ internal sealed class ProposalFormat(ValueFormat values)
             ValueDeltaFormat.Write(ref writer, DeltaField, answer.Delta);
             AgreementFields.Write(ref writer, BallotField, answer.Ballot);
         }
+
+        writer.Number(SerialField, (ulong)answer.Serial);
     }
 }

@@ -40,12 +40,12 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
             return new ProposalAnswer(proposal.Change.Id, Verdict.NotLeader);
         }
 
-        // Cap the deadline: a change that is still pending when its session's results expire could be applied twice.
+        // Cap the deadline, so that a pending change does not outlast its session's results.
         var maxTicks = timing.SessionRetention.Ticks / 2;
         var ticket = ++_lastTicket;
         _pending.Add(ticket, proposal);
         _bytes += proposal.Change.Body.Length;
-        proposer.Submit(now, ticket, proposal.Change, now + Math.Min(proposal.Remaining.Ticks, maxTicks), proposal.TakeOver);
+        proposer.Submit(now, ticket, proposal.Change, now + Math.Min(proposal.Remaining.Ticks, maxTicks), proposal.TakeOver, proposal.After);
         return null;
     }
 
@@ -65,7 +65,9 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
             ? proposer.DeltaSince(proposal.Known, value)
             : null;
         delta = delta?.Full is null || proposal.Change.Body.IsEmpty ? delta : null; // the whole value is sent only for a read
-        return new ProposalAnswer(proposal.Change.Id, outcome.Verdict, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot);
+        var serial = proposal.After is not null && outcome.Value is { } chosen ? chosen.Serial : Proposal.NoSerial;
+        return new ProposalAnswer(
+            proposal.Change.Id, outcome.Verdict, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot, serial);
     }
 
     private bool TryCountDelta(Proposal proposal, Ballot round)

@@ -93,7 +93,7 @@ internal sealed partial class Proposer
         }
         else if (!mustConfirm && _successorContent is { } content)
         {
-            evaluation.Inherit(content.Sessions);
+            evaluation.Inherit(content.Sessions, content.Forgotten);
             var change = content.CreateChange(_newLineage);
             if (!change.Body.IsEmpty && evaluation.Run(change, out _) != ChangeOutcome.Applied)
             {
@@ -102,9 +102,7 @@ internal sealed partial class Proposer
             }
         }
 
-        var (batch, after) = mustConfirm
-            ? (Batch.Identity, before)
-            : evaluation.Finish(before.Lineage.IsNone ? _newLineage : default, _sessions.CollectExpired(before, _now), IsSealDue ? _nextVoters : []);
+        var (batch, after) = mustConfirm ? (Batch.Identity, before) : Finish(evaluation, before);
         _history.Add(new ValueDelta(before.Position, [batch], null, after.Position));
         _proposed = after;
         _nextBallot = new Ballot(++_highestRound, self); // above all known promises, so an acceptor that rejected _ballot can vote in the next round
@@ -119,6 +117,12 @@ internal sealed partial class Proposer
         _resendAt = _now + timing.ResendInterval.Ticks;
     }
 
+    private (Batch Batch, RegisterValue Value) Finish(Evaluation evaluation, RegisterValue before)
+    {
+        var expired = _sessions.CollectExpired(before, _now, out var forgotten);
+        return evaluation.Finish(before.Lineage.IsNone ? _newLineage : default, expired, IsSealDue ? _nextVoters : [], forgotten);
+    }
+
     private void Evaluate(Evaluation evaluation)
     {
         var bytes = 0;
@@ -126,17 +130,19 @@ internal sealed partial class Proposer
         {
             _waiting.Dequeue();
             bytes += submission.Change.Body.Length;
-            var outcome = evaluation.Run(submission.Change, out var result);
+            var outcome = evaluation.Run(submission.Change, out var result, submission.After);
             submission.Result = result;
             submission.Verdict = outcome switch
             {
                 ChangeOutcome.Stale => Verdict.Stale,
                 ChangeOutcome.TooMany => Verdict.Busy,
+                ChangeOutcome.NeedsSerial => Verdict.NeedsSerial,
+                ChangeOutcome.Forgotten => Verdict.Forgotten,
                 _ => Verdict.Decided,
             };
             if (outcome == ChangeOutcome.Applied)
             {
-                _sessions.MarkUsed(submission.Change.Id.Session, _now);
+                _sessions.MarkUsed(submission.Change.Id.Session, _now, _value!.Serial + 1);
             }
 
             // Changes without effect also wait for the round, which proves that their result is based on the latest value.

@@ -135,7 +135,8 @@ internal sealed partial class Proposer(
     /// <param name="change">The change.</param>
     /// <param name="deadline">The time at which to stop trying.</param>
     /// <param name="takeOver">Whether to take over even if another proposer seems active, because that proposer did not answer the client.</param>
-    public void Submit(long now, long ticket, Change change, long deadline, bool takeOver)
+    /// <param name="after">See <see cref="Proposal.After"/>.</param>
+    public void Submit(long now, long ticket, Change change, long deadline, bool takeOver, long? after = null)
     {
         _now = now;
         if (_configuration is null)
@@ -152,7 +153,7 @@ internal sealed partial class Proposer(
         }
         else
         {
-            _waiting.Enqueue(new Submission(ticket, change, deadline));
+            _waiting.Enqueue(new Submission(ticket, change, deadline, after));
             _expireAt = Math.Min(_expireAt, deadline);
             maintenance?.OnChangeReceived(now, change);
             Advance();

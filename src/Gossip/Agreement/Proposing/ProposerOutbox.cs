@@ -62,4 +62,10 @@ internal enum Verdict
 
     /// <summary>The proposer does not know a register yet.</summary>
     NoRegister = 6,
+
+    /// <summary>The change was not applied, because it has no <see cref="Proposal.After"/> yet. The client resends it with the serial in the answer.</summary>
+    NeedsSerial = 7,
+
+    /// <summary>The change was refused for good. An earlier attempt may have been applied, and its result is no longer stored.</summary>
+    Forgotten = 8,
 }

@@ -29,6 +29,8 @@ internal sealed record ProposerTiming
     /// </summary>
     public TimeSpan StageResendInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the results of an idle client session are kept to answer retries. It is twice the longest timeout of a change.</summary>
+    /// <summary>
+    /// How long the results of an idle client session are kept to answer retries. It is twice the longest timeout of a change. A later retry is refused.
+    /// </summary>
     public TimeSpan SessionRetention { get; init; } = TimeSpan.FromMinutes(4);
 }

@@ -3,30 +3,35 @@ using System.Collections.Immutable;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Finds client sessions that have been idle for so long that none of their changes can still arrive. Idle time is measured on the proposer's own monotonic
-/// clock, starting when it became the coordinator. A jump of the wall clock therefore has no effect, and a change of coordinator can only make sessions last
-/// longer.
+/// Finds client sessions that have been idle for so long that no running client still waits for their results. Idle time is measured on the proposer's own
+/// monotonic clock, starting when it became the coordinator. A jump of the wall clock therefore has no effect, and a change of coordinator can only make
+/// sessions last longer.
 /// </summary>
 internal sealed class SessionExpiry(TimeSpan retention)
 {
     /// <summary>The number of checks within the retention time.</summary>
     private const int ChecksPerRetention = 8;
 
-    private readonly Dictionary<NodeInstance, long> _lastUsed = [];
+    private readonly Dictionary<NodeInstance, (long At, long Serial)> _idleSince = [];
     private long _nextCheck;
 
     /// <summary>Restarts the idle time of all sessions. Called when this node becomes the coordinator.</summary>
     public void Begin(long now)
     {
-        _lastUsed.Clear();
+        _idleSince.Clear();
         _nextCheck = now + (retention.Ticks / ChecksPerRetention);
     }
 
-    public void MarkUsed(NodeInstance session, long now) => _lastUsed[session] = now;
+    /// <summary>Records that the value with this serial stores a new result of the session.</summary>
+    public void MarkUsed(NodeInstance session, long now, long serial) => _idleSince[session] = (now, serial);
 
     /// <summary>Gets the sessions of the value that can be removed.</summary>
-    public ImmutableArray<NodeInstance> CollectExpired(RegisterValue value, long now)
+    /// <param name="value">The value at the start of the round.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="forgotten">A serial by which all results of these sessions had been stored; 0 if there are no such sessions.</param>
+    public ImmutableArray<NodeInstance> CollectExpired(RegisterValue value, long now, out long forgotten)
     {
+        forgotten = 0;
         if (now < _nextCheck)
         {
             return [];
@@ -36,14 +41,15 @@ internal sealed class SessionExpiry(TimeSpan retention)
         var expired = ImmutableArray.CreateBuilder<NodeInstance>();
         foreach (var (session, _) in value.Sessions.All)
         {
-            if (!_lastUsed.TryGetValue(session, out var last))
+            if (!_idleSince.TryGetValue(session, out var since))
             {
-                _lastUsed[session] = now;
+                _idleSince[session] = (now, value.Serial);
             }
-            else if (now - last >= retention.Ticks)
+            else if (now - since.At >= retention.Ticks)
             {
                 expired.Add(session);
-                _lastUsed.Remove(session);
+                forgotten = Math.Max(forgotten, since.Serial);
+                _idleSince.Remove(session);
             }
         }
 

@@ -4,7 +4,8 @@ namespace Gossip.Agreement;
 /// <param name="Ticket">The number of the request.</param>
 /// <param name="Change">The change.</param>
 /// <param name="Deadline">The time at which the client stops waiting.</param>
-internal sealed record Submission(long Ticket, Change Change, long Deadline)
+/// <param name="After">See <see cref="Proposal.After"/>.</param>
+internal sealed record Submission(long Ticket, Change Change, long Deadline, long? After)
 {
     /// <summary>The outcome to report once a majority has accepted the change's round.</summary>
     public Verdict Verdict { get; set; }

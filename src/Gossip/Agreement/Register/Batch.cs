@@ -28,10 +28,11 @@ internal sealed class Batch
 
     public ImmutableArray<Change> Changes { get; init; } = [];
 
-    /// <summary>
-    /// The client sessions whose stored results are removed. These sessions have been idle for so long that none of their changes can still arrive.
-    /// </summary>
+    /// <summary>The idle client sessions whose stored results are removed.</summary>
     public ImmutableArray<NodeInstance> Expired { get; init; } = [];
+
+    /// <summary>The serial to which the batch raises <see cref="RegisterValue.Forgotten"/>, or 0. Older library versions do not set it.</summary>
+    public long Forgotten { get; init; }
 
     /// <summary>
     /// The voters of the next epoch (the period in which one list of voters applies). If this is not empty, the batch seals the current epoch: no further

@@ -4,6 +4,10 @@ using Gossip.Wire;
 namespace Gossip.Agreement;
 
 /// <summary>Encodes and decodes batches.</summary>
+/// <remarks>
+/// <see cref="Batch.Forgotten"/> is written as the last expired session, with no node and the serial as its generation. Older library versions find no such
+/// session to remove, and compute the same digest. They would drop a new field, and their digest would differ.
+/// </remarks>
 internal static class BatchFormat
 {
     private const int NewLineageField = 1;
@@ -23,6 +27,7 @@ internal static class BatchFormat
         var changes = ImmutableArray.CreateBuilder<Change>();
         var expired = ImmutableArray.CreateBuilder<NodeInstance>();
         var seal = ImmutableArray.CreateBuilder<AcceptorId>();
+        var forgotten = 0L;
         var good = true;
         var reader = new WireReader(bytes);
         while (good && reader.Next())
@@ -45,7 +50,16 @@ internal static class BatchFormat
                     break;
                 case ExpiredField:
                     good = AgreementFields.TryReadInstance(reader.Bytes, out var session);
-                    expired.Add(session);
+                    if (session.Id.IsNone)
+                    {
+                        good &= session.Generation <= long.MaxValue;
+                        forgotten = (long)session.Generation;
+                    }
+                    else
+                    {
+                        expired.Add(session);
+                    }
+
                     break;
                 case SealField:
                     good = AgreementFields.TryReadAcceptor(reader.Bytes, out var acceptor) && seal.Count < Configuration.MaxAcceptors;
@@ -61,6 +75,7 @@ internal static class BatchFormat
             Maintenance = maintenanceChange,
             Changes = changes.ToImmutable(),
             Expired = expired.ToImmutable(),
+            Forgotten = forgotten,
             Seal = seal.ToImmutable(),
         };
         return good && !reader.Malformed;
@@ -91,6 +106,11 @@ internal static class BatchFormat
         foreach (var session in batch.Expired)
         {
             AgreementFields.Write(ref writer, ExpiredField, session);
+        }
+
+        if (batch.Forgotten != 0)
+        {
+            AgreementFields.Write(ref writer, ExpiredField, new NodeInstance(default, (ulong)batch.Forgotten));
         }
 
         foreach (var acceptor in batch.Seal)

@@ -12,6 +12,7 @@ internal sealed class Evaluation(RegisterValue start)
     private IRegisterState _state = start.State;
     private Sessions _sessions = start.Sessions;
     private Sessions? _inherited;
+    private long _inheritedForgotten;
     private ReadOnlyMemory<byte> _maintenanceChange;
 
     /// <summary>Copies the stored results of a lost register into the first batch of its successor, the register that replaces it.</summary>
@@ -19,8 +20,9 @@ internal sealed class Evaluation(RegisterValue start)
     /// That batch has one change, which restores the lost register's state. The inherited results are added only after the change has run, because they could
     /// fill the space that the change's own result needs. They overwrite that result, which no client ever requests.
     /// </remarks>
-    public void Inherit(Sessions sessions)
+    public void Inherit(Sessions sessions, long forgotten = 0)
     {
+        _inheritedForgotten = forgotten;
         if (sessions.Count > 0)
         {
             _inherited = sessions;
@@ -37,7 +39,10 @@ internal sealed class Evaluation(RegisterValue start)
     }
 
     /// <summary>Runs one change.</summary>
-    public ChangeOutcome Run(Change change, out ReadOnlyMemory<byte> result)
+    /// <param name="change">The change.</param>
+    /// <param name="result">The result of the change.</param>
+    /// <param name="chosenBefore">The <see cref="Proposal.After"/> of the change. Null in a replay, because only the proposer checks it.</param>
+    public ChangeOutcome Run(Change change, out ReadOnlyMemory<byte> result, long? chosenBefore = null)
     {
         if (start.NextConfiguration is not null)
         {
@@ -60,6 +65,17 @@ internal sealed class Evaluation(RegisterValue start)
             return ChangeOutcome.Done; // an empty change is a read: it only confirms that the state is current
         }
 
+        if (chosenBefore == Proposal.NoSerial)
+        {
+            return ChangeOutcome.NeedsSerial;
+        }
+
+        // A serial above the current one comes from an unrelated register, so it proves nothing.
+        if (chosenBefore < start.Forgotten || chosenBefore > start.Serial)
+        {
+            return ChangeOutcome.Forgotten;
+        }
+
         var after = _state.Apply(change.Body.Span, out result);
         if (ReferenceEquals(after, _state))
         {
@@ -78,7 +94,8 @@ internal sealed class Evaluation(RegisterValue start)
     }
 
     /// <summary>Builds a batch from the applied changes and the other effects of the round. Returns the batch and the resulting value.</summary>
-    public (Batch Batch, RegisterValue Value) Finish(Lineage newLineage, ImmutableArray<NodeInstance> expired, ImmutableArray<AcceptorId> seal)
+    public (Batch Batch, RegisterValue Value) Finish(
+        Lineage newLineage, ImmutableArray<NodeInstance> expired, ImmutableArray<AcceptorId> seal, long forgotten = 0)
     {
         var batch = new Batch
         {
@@ -87,6 +104,7 @@ internal sealed class Evaluation(RegisterValue start)
             Maintenance = _maintenanceChange,
             Changes = _appliedChanges.ToImmutable(),
             Expired = expired,
+            Forgotten = Math.Max(forgotten, _inheritedForgotten),
             Seal = seal,
         };
         if (batch.IsIdentity)
@@ -139,6 +157,9 @@ internal sealed class Evaluation(RegisterValue start)
         NextConfiguration = batch.Seal.IsEmpty ? null : Configuration.Of(start.Configuration.Epoch + 1, batch.Seal),
         Position = start.Position.After(batch),
         Sessions = _sessions,
+
+        // A batch of an older library version does not say when its expired sessions were last used.
+        Forgotten = Math.Max(start.Forgotten, batch.Forgotten == 0 && !batch.Expired.IsEmpty ? start.Serial : batch.Forgotten),
         State = _state,
         Unknown = start.Unknown,
     };
@@ -169,4 +190,10 @@ internal enum ChangeOutcome
 
     /// <summary>The epoch is over, because new voters have been chosen. The change must be retried in the next epoch.</summary>
     Sealed,
+
+    /// <summary>See <see cref="Verdict.NeedsSerial"/>.</summary>
+    NeedsSerial,
+
+    /// <summary>See <see cref="Verdict.Forgotten"/>.</summary>
+    Forgotten,
 }

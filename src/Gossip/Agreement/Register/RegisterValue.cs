@@ -5,6 +5,9 @@ namespace Gossip.Agreement;
 /// <summary>The complete value that the voters of a register agree on. Immutable: a change creates a new value that shares the unchanged parts.</summary>
 internal sealed class RegisterValue
 {
+    /// <summary>The bits of a <see cref="Serial"/> that count revisions: enough for 10 000 revisions a second over 50 years.</summary>
+    private const int RevisionBits = 44;
+
     public required Lineage Lineage { get; init; }
 
     /// <summary>The voters that decide on this value.</summary>
@@ -19,6 +22,15 @@ internal sealed class RegisterValue
     public required Position Position { get; init; }
 
     public required Sessions Sessions { get; init; }
+
+    /// <summary>A positive number that rises with each revision, and from a register to its successor.</summary>
+    public long Serial => ((long)Lineage.Ordinal << RevisionBits) + Position.Revision + 1;
+
+    /// <summary>
+    /// The serial up to which results may have been removed with their idle sessions; 0 if none has. A change that was applied at a higher serial still has its
+    /// result in <see cref="Sessions"/>, unless its client has stopped waiting.
+    /// </summary>
+    public long Forgotten { get; init; }
 
     public required IRegisterState State { get; init; }
 
@@ -79,6 +91,7 @@ internal sealed class RegisterValue
             Configuration = next,
             Position = Position.StartOfNextEpoch(next),
             Sessions = Sessions,
+            Forgotten = Forgotten,
             State = State,
             Unknown = Unknown,
         };

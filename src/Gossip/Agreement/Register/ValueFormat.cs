@@ -14,6 +14,7 @@ internal sealed class ValueFormat(IRegisterFormat states)
     private const int PositionField = 4;
     private const int SessionField = 5;
     private const int StateField = 6;
+    private const int ForgottenField = 7;
     private const int Overhead = 4096;
 
     public IRegisterState Empty => states.Empty;
@@ -32,6 +33,7 @@ internal sealed class ValueFormat(IRegisterFormat states)
         var position = default(Position);
         var sessions = Sessions.None;
         IRegisterState? state = null;
+        ulong forgotten = 0;
         var unknown = default(UnknownFields);
         var good = true;
         var reader = new WireReader(bytes);
@@ -57,13 +59,16 @@ internal sealed class ValueFormat(IRegisterFormat states)
                 case StateField:
                     good = states.TryRead(reader.Bytes, out state);
                     break;
+                case ForgottenField:
+                    reader.Read(ref forgotten);
+                    break;
                 default:
                     unknown.Add(reader);
                     break;
             }
         }
 
-        if (!good || reader.Malformed || configuration is null || state is null)
+        if (!good || reader.Malformed || configuration is null || state is null || forgotten > long.MaxValue)
         {
             return false;
         }
@@ -75,6 +80,7 @@ internal sealed class ValueFormat(IRegisterFormat states)
             NextConfiguration = next,
             Position = position,
             Sessions = sessions,
+            Forgotten = (long)forgotten,
             State = state,
             Unknown = unknown.Encoded,
         };
@@ -98,6 +104,7 @@ internal sealed class ValueFormat(IRegisterFormat states)
         AgreementFields.Write(ref writer, PositionField, value.Position);
         SessionFormat.Write(ref writer, SessionField, value.Sessions);
         writer.Bytes(StateField, item.State.Span);
+        writer.Number(ForgottenField, (ulong)value.Forgotten);
         writer.Raw(value.Unknown.Span);
     }
 }

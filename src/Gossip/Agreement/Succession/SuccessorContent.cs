@@ -4,7 +4,8 @@ namespace Gossip.Agreement;
 /// <param name="Sessions">The stored results of changes to the lost register. They are kept so that a client's retry gets the original result.</param>
 /// <param name="Body">The change that copies the lost register's state into the empty successor.</param>
 /// <param name="Source">A description of where the state came from, for the log.</param>
-internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> Body, string Source)
+/// <param name="Forgotten">The <see cref="RegisterValue.Forgotten"/> of the lost register.</param>
+internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> Body, string Source, long Forgotten = 0)
 {
     /// <summary>Gets the first change of the successor. The change has no client, so its identity is derived from the successor's incarnation.</summary>
     public Change CreateChange(Lineage lineage)

@@ -222,6 +222,10 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             ClientStatus.Stopped => throw CreateStoppedException(),
             ClientStatus.Abandoned => throw _role.CreateUnavailableException(
                 "The node stopped before the result of the change arrived. The change may still happen. To find out, read on another node.", true),
+            ClientStatus.Forgotten => throw _role.CreateUnavailableException(
+                $"The change was delayed for minutes, for example because this machine was suspended, and the {_role.Name} has forgotten the results of that "
+                    + "time. The change was not repeated, but it may have happened earlier. Read again to find out.",
+                true),
             _ when call.SupersedingTableDescription is { } supersession => throw _role.CreateSupersededException(supersession),
             _ => throw _role.CreateUnavailableException(
                 $"The {_role.Name} was not available within {timeout}. {call.Diagnosis}"

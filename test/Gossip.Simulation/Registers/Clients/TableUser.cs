@@ -69,6 +69,7 @@ internal sealed class TableUser(RegisterWorld world, RegisterNode node, NodeClie
         var change = Draw(table, out var operation);
         client.Change(TableFormat.Encode(change), Patience, answer =>
         {
+            world.Count(answer.Status == ClientStatus.Forgotten, Happening.Forgotten);
             if (answer.Status != ClientStatus.Done)
             {
                 GiveUp();

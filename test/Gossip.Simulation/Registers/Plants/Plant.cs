@@ -40,6 +40,9 @@ internal class Plant
     /// <summary>Whether a reply waits until its record is durable.</summary>
     public virtual bool Waits(AcceptorReply reply) => true;
 
+    /// <summary>Replaces a proposal that a node receives.</summary>
+    public virtual Proposal Receive(Proposal proposal) => proposal;
+
     /// <summary>Replaces a request that a proposer sends.</summary>
     public virtual IEnumerable<AcceptorRequest> Send(AcceptorRequest request) => [request];
 }

@@ -45,3 +45,9 @@ internal sealed class OneReplicaRead : Plant
 {
     public override bool BelievesOneReplica => true;
 }
+
+/// <summary>Proposers do not check whether a change's result may have been forgotten.</summary>
+internal sealed class UncheckedRetry : Plant
+{
+    public override Proposal Receive(Proposal proposal) => proposal with { After = null };
+}

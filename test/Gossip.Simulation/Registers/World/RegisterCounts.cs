@@ -24,6 +24,7 @@ internal enum Happening
     Retry,
     Unreachable,
     Unknown,
+    Forgotten,
     Read,
     ReadByRound,
     ProposerChange,

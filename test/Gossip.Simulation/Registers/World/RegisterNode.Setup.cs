@@ -7,7 +7,6 @@ namespace Gossip.Simulation.Registers;
 internal sealed partial class RegisterNode
 {
     private const int Zones = 3;
-    private static readonly ProposerTiming Timing = new();
     private static readonly VoterTiming Seats = new()
     {
         Period = TimeSpan.FromMilliseconds(300),
@@ -41,7 +40,7 @@ internal sealed partial class RegisterNode
             Zone = $"{(char)('a' + (Index % Zones))}",
             OpenCount = Life,
             RandomSeed = world.Random.NextUInt64(),
-            ProposerTiming = Timing,
+            ProposerTiming = new ProposerTiming { SessionRetention = world.Setup.SessionRetention },
             BootstrapTiming = world.Setup.Founding,
             VoterTiming = Seats,
             SuccessionTiming = Successions,

@@ -85,6 +85,9 @@ internal sealed record RegisterSetup
     /// </summary>
     public bool HasConcertedFaults { get; init; }
 
+    /// <summary>How long the results of idle clients are kept. If faults last longer, retries are as late as those of a suspended machine.</summary>
+    public TimeSpan SessionRetention { get; init; } = new ProposerTiming().SessionRetention;
+
     public TimeSpan Chaos { get; init; } = TimeSpan.FromSeconds(20);
 
     public bool IsDurable(int node) => DurableEvery > 0 && node % DurableEvery == 0;

@@ -1,0 +1,19 @@
+namespace Gossip.Agreement;
+
+/// <summary>Keeps the latest <see cref="RegisterValue.Serial"/> that a client learned, for use as <see cref="Proposal.After"/>.</summary>
+internal sealed class RecentSerial
+{
+    /// <summary>
+    /// How long a serial is given to new changes. An older one is safe too, but the change could be refused needlessly. This time plus the longest timeout of a
+    /// change stays well below <see cref="ProposerTiming.SessionRetention"/>.
+    /// </summary>
+    private static readonly long Lifetime = TimeSpan.FromMinutes(1).Ticks;
+
+    private long _serial;
+    private long _learnedAt;
+
+    /// <summary>Gets the serial, or <see cref="Proposal.NoSerial"/> if there is no recent one.</summary>
+    public long Get(long now) => now - _learnedAt < Lifetime ? _serial : Proposal.NoSerial;
+
+    public void Set(long now, long serial) => (_learnedAt, _serial) = (now, serial);
+}
