@@ -51,6 +51,20 @@ public sealed class GossipStoreTests
     }
 
     [Fact]
+    public async Task Write_after_Lost_fails_while_the_voters_still_list_the_lock()
+    {
+        var held = await _ann.Locks.AcquireAsync("x", cancellationToken: Token);
+        _ann.Node.Expire();
+        Assert.True(held.Lost.IsCancellationRequested);
+        Assert.NotNull(await _bob.Locks.FindAsync("x", Token));
+
+        await Assert.ThrowsAsync<LockLostException>(() => _ann.Store.SetAsync("a", "1", new() { While = held }, Token));
+        await Assert.ThrowsAsync<LockLostException>(() => _ann.Store.SetAsync("a", "1", new() { BoundTo = held }, Token));
+        await Assert.ThrowsAsync<LockLostException>(() => _ann.Store.CommitAsync(changes => changes.While(held).Increment("a", 1), Token));
+        Assert.Null(await _bob.Store.GetAsync("a", Token));
+    }
+
+    [Fact]
     public async Task Entry_ends_with_its_lock()
     {
         var held = await _ann.Locks.AcquireAsync("x", cancellationToken: Token);

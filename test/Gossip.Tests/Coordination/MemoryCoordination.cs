@@ -48,6 +48,7 @@ internal sealed class MemoryNode : ICoordination
     private readonly NodeInstance _self;
     private long _lease;
     private long _requests;
+    private Action? _expire;
 
     public MemoryNode(MemoryCoordination cluster, NodeInstance self)
     {
@@ -66,6 +67,9 @@ internal sealed class MemoryNode : ICoordination
             Open();
         }
     }
+
+    /// <summary>Lets the node's locks expire by its own clock. The voters still list them.</summary>
+    public void Expire() => _expire?.Invoke();
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -96,7 +100,9 @@ internal sealed class MemoryNode : ICoordination
                 var (state, changed) = _cluster.Look();
                 if (state.FindLock(name)?.Holders.FirstOrDefault(holder => holder.Value.Lease == lease && holder.Value.Number == request) is { Value: not null } held)
                 {
-                    return new MemoryLock(_cluster, name, held.Key, lease, request);
+                    var granted = new MemoryLock(_cluster, name, held.Key, lease, request);
+                    _expire += granted.Expire;
+                    return granted;
                 }
 
                 await changed.WaitAsync(deadline.Token);
@@ -147,6 +153,8 @@ internal sealed class MemoryNode : ICoordination
         public CancellationToken Lost => _lost.Token;
 
         public bool IsHeld => !_lost.IsCancellationRequested && _cluster.State.Locks.IsInUse(Token);
+
+        public void Expire() => _lost.Cancel();
 
         public ValueTask ConfirmAsync(CancellationToken cancellationToken) =>
             IsHeld ? ValueTask.CompletedTask : throw new LockLostException(Name, "its lease ended.");

@@ -197,7 +197,9 @@ public sealed class GossipStore
     {
         var write = transaction.Build();
         var coordination = _node.Coordination;
-        var result = await coordination.WriteAsync(write, cancellationToken).ConfigureAwait(false);
+        var result = transaction.HasLostLock
+            ? new CoordinationResult(CoordinationOutcome.Ended, 0)
+            : await coordination.WriteAsync(write, cancellationToken).ConfigureAwait(false);
         switch (result.Outcome)
         {
             case CoordinationOutcome.Done:

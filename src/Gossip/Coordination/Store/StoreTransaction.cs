@@ -26,6 +26,9 @@ public sealed class StoreTransaction
     /// </summary>
     internal GossipLock LostLock => _locks.Find(static held => !held.IsHeld) ?? _locks[0];
 
+    /// <summary>Whether this node knows that a lock of the transaction is lost or released. The voters may learn of that only later.</summary>
+    internal bool HasLostLock => _locks.Exists(static held => !held.IsHeld);
+
     /// <summary>Commits only if an entry does not exist.</summary>
     /// <param name="key">The key.</param>
     /// <returns>This transaction.</returns>
@@ -49,8 +52,8 @@ public sealed class StoreTransaction
     public StoreTransaction IfVersion(string key, long version) => AddCondition(StoreConditionKind.Version, key, version);
 
     /// <summary>
-    /// Commits only if a lock is still held. The store checks the lock at the moment of the commit. If it is lost, the commit throws a
-    /// <see cref="LockLostException"/>.
+    /// Commits only if a lock is still held. This node checks the lock before it sends the commit, and the store checks it at the moment of the commit.
+    /// If the lock is lost or released, the commit throws a <see cref="LockLostException"/>.
     /// </summary>
     /// <param name="held">The lock.</param>
     /// <returns>This transaction.</returns>
