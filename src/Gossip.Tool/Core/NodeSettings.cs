@@ -117,13 +117,14 @@ internal sealed class NodeSettings
         options.Web.Address = null;
         options.Tags.Clear();
         options.Metadata.Clear();
-        var timeout = (options.Table ?? new TableOptions()).OperationTimeout;
+        var given = options.Table ?? new TableOptions();
         options.Table = new TableOptions
         {
             Votes = false,
             Founding = TableFounding.Never,
-            VersionFloor = options.Table?.VersionFloor ?? default,
-            OperationTimeout = timeout,
+            VersionFloor = given.VersionFloor,
+            OperationTimeout = given.OperationTimeout,
+            LeaseTime = given.LeaseTime,
         };
     }
 

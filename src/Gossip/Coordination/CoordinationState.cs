@@ -89,10 +89,12 @@ internal sealed partial record CoordinationState : IRegisterState
             store = store.Remove(entry.Key, version);
         }
 
+        // This copy may lack the latest leases, or be empty. Their holders probably use this node's lease time or the default one.
+        TimeSpan[] leaseTimes = [LongestLease, LocalLeaseTime, CoordinationLimits.DefaultLeaseTime];
         return OperationFormat.Encode(new RestoreState(this with
         {
             Version = version,
-            Pause = LongestLease > LocalLeaseTime ? LongestLease : LocalLeaseTime,
+            Pause = leaseTimes.Max(),
             Locks = LockTable.Empty with { IsPaused = true },
             Store = store with { Log = new ChangeLog(version, [], 0) },
         }));

@@ -6,6 +6,7 @@ namespace Gossip;
 public sealed class TableOptions
 {
     internal const int DefaultOperationSeconds = 5;
+    private const int DefaultLeaseSeconds = 10;
 
     /// <summary>
     /// The directory in which the node stores its votes and its copy of the table, so that they survive a restart. The node creates the directory, and no other
@@ -67,6 +68,16 @@ public sealed class TableOptions
     /// voters recognize a retry by the change's stored result, which they keep for only 4 minutes.
     /// </remarks>
     public TimeSpan OperationTimeout { get; set; } = TimeSpan.FromSeconds(DefaultOperationSeconds);
+
+    /// <summary>
+    /// How long the locks of this node outlast its last renewal. After a crash, other nodes wait this long for its locks and its leadership. From 2 s to
+    /// 5 minutes. Nodes of one cluster may use different values. Default: 10 s.
+    /// </summary>
+    /// <remarks>
+    /// A node that is paused, or reaches no majority of the voters, for more than half of this time can lose its locks. Work that is cancelled by
+    /// <see cref="GossipLock.Lost"/> has a tenth of this time to end before another node can get the lock.
+    /// </remarks>
+    public TimeSpan LeaseTime { get; set; } = TimeSpan.FromSeconds(DefaultLeaseSeconds);
 
     /// <summary>
     /// How a new table chooses its first version number. A floor (a minimum version) lets it start above the versions of tables that the cluster lost earlier.

@@ -43,6 +43,21 @@ public sealed class CoordinationHostingTests
     }
 
     [Fact]
+    public async Task Each_node_gets_the_lease_time_of_its_options()
+    {
+        await using var cluster = new LocalCluster();
+        TimeSpan[] times = [TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(5)];
+        var voter = await cluster.AddAsync(options => options.Table = new TableOptions { LeaseTime = times[0] });
+        var client = await cluster.AddAsync(options => (options.Client, options.Table) = (true, new TableOptions { LeaseTime = times[1] }));
+
+        await CoordinationNodes.LockAsync(client, "b");
+        await CoordinationNodes.LockAsync(voter, "a");
+
+        await Awaiting.UntilAsync(async () =>
+            (await voter.Coordination.ReadAsync(Token)).Locks.Leases.Values.Select(static lease => lease.Duration).Order().SequenceEqual(times));
+    }
+
+    [Fact]
     public async Task Register_outlives_the_clearing_of_the_table()
     {
         await using var nodes = await CoordinationNodes.StartAsync();

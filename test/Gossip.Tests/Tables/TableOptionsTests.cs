@@ -17,6 +17,8 @@ public sealed class TableOptionsTests
         { "Table.Zone", (_, table) => table.Zone = null! },
         { "Table.OperationTimeout", (_, table) => table.OperationTimeout = TimeSpan.Zero },
         { "Table.OperationTimeout", (_, table) => table.OperationTimeout = TimeSpan.FromMinutes(2.1) },
+        { "Table.LeaseTime", (_, table) => table.LeaseTime = TimeSpan.FromSeconds(1.9) },
+        { "Table.LeaseTime", (_, table) => table.LeaseTime = TimeSpan.FromMinutes(5.1) },
         { "Table.VersionFloor", (_, table) => table.VersionFloor = (TableVersionFloor)9 },
         { "Table.Founding", (_, table) => table.Founding = (TableFounding)9 },
         { "Table.Founding", (_, table) => (table.Founding, table.Votes) = (TableFounding.Single, false) },
@@ -86,6 +88,7 @@ public sealed class TableOptionsTests
             ["Gossip:Table:Expect"] = "2",
             ["Gossip:Table:ExpectOf"] = "3",
             ["Gossip:Table:OperationTimeout"] = "00:00:07",
+            ["Gossip:Table:LeaseTime"] = "00:00:02",
             ["Gossip:Table:VersionFloor"] = "Clock",
         });
         builder.AddGossip();
@@ -95,6 +98,7 @@ public sealed class TableOptionsTests
         Assert.Equal(("data", false, "eu-1"), (table.DataDirectory, table.Votes, table.Zone));
         Assert.Equal((TableFounding.Expect, 2, 3), (table.Founding, table.Expect, table.ExpectOf));
         Assert.Equal((TimeSpan.FromSeconds(7), TableVersionFloor.Clock), (table.OperationTimeout, table.VersionFloor));
+        Assert.Equal(TimeSpan.FromSeconds(2), table.LeaseTime);
     }
 
     [Fact]

@@ -5,8 +5,8 @@ namespace Gossip;
 
 /// <summary>Locks that all nodes of the cluster share, and leader election. Requires <see cref="GossipOptions.Table"/>. Thread-safe.</summary>
 /// <remarks>
-/// A few nodes, the voters, keep the locks. If a node crashes, its locks normally become free after about 10 s. Waiting nodes get a lock in the order in which
-/// they requested it. Locks also work on clients (<see cref="GossipOptions.Client"/>).
+/// A few nodes, the voters, keep the locks. If a node crashes, its locks normally become free after its <see cref="TableOptions.LeaseTime"/>. Waiting nodes
+/// get a lock in the order in which they requested it. Locks also work on clients (<see cref="GossipOptions.Client"/>).
 /// </remarks>
 /// <example>
 /// <code>

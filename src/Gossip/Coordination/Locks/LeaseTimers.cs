@@ -35,7 +35,9 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     /// </summary>
     private static readonly TimeSpan ClockPeriod = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long voters go without seeing a consensus round before they check that there is still a coordinator.</summary>
+    /// <summary>
+    /// How long voters go without seeing a consensus round before they check that there is still a coordinator. A shorter lease lowers it to its duration.
+    /// </summary>
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -155,7 +157,9 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     public TimeSpan? CoordinatorTimeout(IRegisterState state)
     {
         var coordinationState = (CoordinationState)state;
-        return IsIdle(coordinationState) ? null : coordinationState.Locks.HasWaiting ? ContendedRoundTimeout : RoundTimeout;
+        return IsIdle(coordinationState) ? null
+            : coordinationState.Locks.HasWaiting ? ContendedRoundTimeout
+            : coordinationState.Locks.Leases.Values.Select(static lease => lease.Duration).Append(RoundTimeout).Min();
     }
 
     private static bool IsIdle(CoordinationState state) => state is { Locks.Leases.IsEmpty: true, Store.Expiring.IsEmpty: true, Pause.Ticks: 0 };

@@ -5,15 +5,13 @@ namespace Gossip.Coordination;
 /// <content>Manages the node's lease. One lease covers all of the node's locks. When the lease ends, they are all lost.</content>
 internal sealed partial class LockAgent
 {
-    /// <summary>The number of renewals within the duration of a lease.</summary>
-    private const int RenewalsPerLease = 3;
-
-    /// <summary>The interval at which the clocks are read while the node has a lease.</summary>
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromMilliseconds(250);
+    /// <summary>How long a lease is kept after its last use. A node that takes locks often then needs no new lease each time.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The delay before retrying after a request for a lease was refused. The voters store every refusal, so retries must not be frequent.</summary>
     private static readonly TimeSpan RefusalRetryDelay = TimeSpan.FromSeconds(1);
 
+    private readonly LeaseTiming _timing = new(leaseTime);
     private readonly List<long> _queuedConfirmations = [];
     private readonly List<long> _inFlightConfirmations = [];
     private long _lease;
@@ -71,7 +69,7 @@ internal sealed partial class LockAgent
     {
         if (_lease != 0)
         {
-            Send(now, new CloseLease(_lease), leaseTime, static (_, _) => { });
+            Send(now, new CloseLease(_lease), OperationTimeout, static (_, _) => { });
             EndLease();
         }
     }
@@ -93,7 +91,7 @@ internal sealed partial class LockAgent
                 Open(now);
             }
         }
-        else if (now.Ticks - _usedAt >= leaseTime.Ticks)
+        else if (now.Ticks - _usedAt >= IdleTimeout.Ticks)
         {
             Close(now); // so that a node without locks sends no renewals
         }
@@ -102,11 +100,11 @@ internal sealed partial class LockAgent
             Renew(now);
         }
 
-        _nextCheck = _lease != 0 || _isOpening ? now.Ticks + CheckPeriod.Ticks : long.MaxValue;
+        _nextCheck = _lease != 0 || _isOpening ? now.Ticks + _timing.CheckPeriod.Ticks : long.MaxValue;
         if (_lease != 0 && !_isWatchSent)
         {
             _isWatchSent = true;
-            Send(now, new SetWatching(_lease, _watches), leaseTime, (_, result) => _isWatchSent &= result is not null);
+            Send(now, new SetWatching(_lease, _watches), OperationTimeout, (_, result) => _isWatchSent &= result is not null);
         }
     }
 
@@ -114,7 +112,7 @@ internal sealed partial class LockAgent
     {
         var (sentAt, watches) = (_clock, _watches);
         _isOpening = true;
-        Send(now, new OpenLease(self, leaseTime, address, watches), leaseTime, (completedAt, result) =>
+        Send(now, new OpenLease(self, leaseTime, address, watches), OperationTimeout, (completedAt, result) =>
         {
             if (result is { Outcome: not CoordinationOutcome.Done })
             {
@@ -147,7 +145,7 @@ internal sealed partial class LockAgent
         _isRenewing = true;
         _inFlightConfirmations.AddRange(_queuedConfirmations);
         _queuedConfirmations.Clear();
-        Send(now, new RenewLease(lease), leaseTime / RenewalsPerLease, (completedAt, result) =>
+        Send(now, new RenewLease(lease), _timing.RenewalTimeout, (completedAt, result) =>
         {
             if (lease != _lease)
             {
@@ -176,7 +174,7 @@ internal sealed partial class LockAgent
     {
         var validity = new LeaseValidity(_clock, sentAt.Ticks, leaseTime, _leaseEpoch);
         _validity = validity.GetRemaining(now) > TimeSpan.Zero ? validity : null;
-        _renewAt = sentAt.CheckedAt.Ticks + (leaseTime.Ticks / RenewalsPerLease);
+        _renewAt = sentAt.CheckedAt.Ticks + _timing.RenewalPeriod.Ticks;
     }
 
     /// <summary>

@@ -12,6 +12,9 @@ namespace Gossip.Coordination;
 /// </remarks>
 internal sealed partial class LockAgent(NodeInstance self, string address, TimeSpan leaseTime, LockOutbox outbox)
 {
+    /// <summary>How long an operation other than a renewal may take. After that, it is sent again if it is still needed.</summary>
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(10);
+
     private readonly SortedDictionary<long, LockClaim> _claims = [];
     private readonly Dictionary<long, Action<Moment, CoordinationResult?>> _pendingCallbacks = [];
     private long _lastNumber;
@@ -113,7 +116,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
             : new RequestLock(_lease, claim.Number, claim.Name, claim.Terms, claim.Waits);
         var ticket = _lastTicket + 1;
         claim.PendingTicket = ticket;
-        Send(now, change, leaseTime, (_, result) =>
+        Send(now, change, OperationTimeout, (_, result) =>
         {
             if (claim.PendingTicket != ticket)
             {

@@ -118,6 +118,7 @@ internal static partial class GossipConfiguration
         section.Number<int>(nameof(table.ExpectOf), value => table.ExpectOf = value);
         section.Number<int>(nameof(table.InitialNodes), value => table.InitialNodes = value);
         section.Duration(nameof(table.OperationTimeout), value => table.OperationTimeout = value);
+        section.Duration(nameof(table.LeaseTime), value => table.LeaseTime = value);
         section.Choice<TableVersionFloor>(nameof(table.VersionFloor), value => table.VersionFloor = value);
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Gossip.Coordination;
 
 namespace Gossip.Node;
 
@@ -19,6 +20,9 @@ internal static class TableOptionsCheck
     /// The maximum operation timeout. The table remembers the result of a change for twice this time, so that it can recognise retries. See docs/agreement.md.
     /// </summary>
     private static readonly TimeSpan MaxOperationTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>The shortest lease time. With less, one lost message or a change of coordinator would cost a node its locks.</summary>
+    private static readonly TimeSpan MinLeaseTime = TimeSpan.FromSeconds(2);
 
     public static void Check(GossipOptions options, bool isLoopback, List<string> failures)
     {
@@ -41,6 +45,8 @@ internal static class TableOptionsCheck
             $"{Table}.{nameof(table.Zone)} is null or longer than {MaxZoneBytes} bytes: shorten it, or leave it out.");
         Require(table.OperationTimeout > TimeSpan.Zero && table.OperationTimeout <= MaxOperationTimeout, failures,
             $"{Table}.{nameof(table.OperationTimeout)} is {table.OperationTimeout}: choose more than zero and at most two minutes.");
+        Require(table.LeaseTime >= MinLeaseTime && table.LeaseTime <= CoordinationLimits.MaxLeaseTime, failures,
+            $"{Table}.{nameof(table.LeaseTime)} is {table.LeaseTime}: choose from two seconds to five minutes.");
         Require(Enum.IsDefined(table.VersionFloor), failures,
             $"{Table}.{nameof(table.VersionFloor)} is {table.VersionFloor}: choose {string.Join(" or ", Enum.GetNames<TableVersionFloor>())}.");
         CheckExpected(table, failures);

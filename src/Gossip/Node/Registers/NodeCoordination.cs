@@ -48,7 +48,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         _directory = hosting.Options is { Client: false, Table.DataDirectory: { } path } ? Path.GetFullPath(path) : null;
     }
 
-    public TimeSpan LeaseTime => CoordinationLimits.DefaultLeaseTime;
+    public TimeSpan LeaseTime => _hosting.Options.Table!.LeaseTime;
 
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
     public CoordinationHost? Host => Volatile.Read(ref _host);
