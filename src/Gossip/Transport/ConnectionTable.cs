@@ -20,7 +20,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
 
     /// <summary>
     /// The interval between timeout checks. It equals the shortest timeout, so a timeout takes at most twice its configured time. More frequent checks would be
-    /// wasteful: each one wakes the thread pool, and even an idle node keeps connections for minutes after joining.
+    /// wasteful: each one wakes two threads, and even an idle node keeps connections for minutes after joining.
     /// </summary>
     private readonly TimeSpan _sweepPeriod = options.ShortestTimeout;
     private ITimer? _sweep; // runs only while there are connections, so an idle node is not woken
@@ -214,12 +214,12 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
-    /// <summary>Runs a connection on the thread pool, so that neither a sender nor the accept loop runs its dial or its reader.</summary>
+    /// <summary>Runs a connection on a strand of its own, so that neither a sender nor the accept loop runs its dial or its reader.</summary>
     private Task Run(StreamConnection connection)
     {
-        var running = Task.Run(connection.RunAsync);
+        var running = new Strand().Start(connection.RunAsync);
         _running.Add(connection, running);
-        _sweep ??= options.TimeProvider.CreateTimer(static table => ((ConnectionTable)table!).Sweep(), this, _sweepPeriod, _sweepPeriod);
+        _sweep ??= options.Timers.CreateTimer(static table => ((ConnectionTable)table!).Sweep(), this, _sweepPeriod, _sweepPeriod);
         return running;
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Threading.Tasks.Sources;
+using Gossip.Primitives;
 
 namespace Gossip.Transport;
 
@@ -20,14 +21,14 @@ internal enum EnqueueResult
 /// </summary>
 /// <param name="capacity">The size limit in bytes.</param>
 /// <param name="bulkShare">The part of the limit, in bytes, that bulk frames (the data of users' streams) may use.</param>
-internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : IValueTaskSource
+internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : IValueTaskSource, IThreadPoolWorkItem
 {
     private const int InitialSize = 4 * 1024;
     private const int MaxInitialSize = 128 * 1024;
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiter> _waiters = new();
-    private ManualResetValueTaskSourceCore<bool> _wake = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<bool> _wake;
     private bool _isWriterWaiting;
     private bool _isWriterInline;
     private byte[] _pending = [];
@@ -39,6 +40,9 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     private bool _isBulkSenderWaiting;
     private bool _closed;
     private bool _aborted;
+
+    /// <summary>The strand on which the writer runs.</summary>
+    public Strand Writer { get; } = new();
 
     /// <summary>Copies a frame into the queue if there is room and no other sender waits.</summary>
     /// <param name="packet">The packet.</param>
@@ -97,10 +101,9 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
 
             _isWriterWaiting = false;
             _isWriterInline = true;
-            _wake.RunContinuationsAsynchronously = false;
         }
 
-        _wake.SetResult(true); // outside the lock, because the writer runs inside this call
+        Writer.Run(this); // outside the lock, because the writer runs inside this call
     }
 
     /// <summary>
@@ -147,10 +150,17 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
             }
 
             _wake.Reset();
-            _wake.RunContinuationsAsynchronously = true;
             _isWriterWaiting = true;
             return new ValueTask(this, _wake.Version);
         }
+    }
+
+    /// <summary>Continues on a worker thread. Only the writer may call it.</summary>
+    public ValueTask YieldAsync()
+    {
+        _wake.Reset();
+        Writer.Post(this);
+        return new ValueTask(this, _wake.Version);
     }
 
     /// <summary>
@@ -226,6 +236,8 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
             Free(ref _inFlight, ref _inFlightLength);
         }
     }
+
+    void IThreadPoolWorkItem.Execute() => _wake.SetResult(true);
 
     void IValueTaskSource.GetResult(short token) => _wake.GetResult(token);
 
@@ -316,7 +328,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         if (_isWriterWaiting)
         {
             _isWriterWaiting = false;
-            _wake.SetResult(true);
+            Writer.Post(this);
         }
     }
 

@@ -68,6 +68,7 @@ internal static class PortBinder
 
             // If the TCP port is in use, Linux reports that in Listen, not in Bind.
             socket.Listen(Backlog);
+            socket.Blocking = false;
             return socket;
         }
         catch (SocketException error)

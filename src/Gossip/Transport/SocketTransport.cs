@@ -58,7 +58,7 @@ internal sealed class SocketTransport : ITransport
             _sink = sink;
             _table = new ConnectionTable(sink, _options, Counters);
             var receiving = _datagramLink is null ? Task.CompletedTask : _datagramLink.RunReceiveLoopAsync(sink, _stop.Token);
-            _loops = _listener is null ? receiving : Task.WhenAll(receiving, Task.Run(() => AcceptAsync(_listener)));
+            _loops = _listener is null ? receiving : Task.WhenAll(receiving, new Strand().Start(() => AcceptAsync(_listener)));
         }
     }
 
@@ -173,7 +173,11 @@ internal sealed class SocketTransport : ITransport
     private async Task CloseAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        _listener?.Dispose();
+        if (_listener is not null)
+        {
+            Watcher.Close(_listener);
+        }
+
         await _loops.ConfigureAwait(false);
         if (_table is not null)
         {
@@ -194,7 +198,7 @@ internal sealed class SocketTransport : ITransport
         {
             try
             {
-                var socket = await listener.AcceptAsync(_stop.Token).ConfigureAwait(false);
+                var socket = await WatchedSocket.AcceptAsync(listener, _stop.Token).ConfigureAwait(false);
                 if (IsAdmitted(socket))
                 {
                     _ = Table.Accept(_options.AcceptedLinkFactory(socket));
@@ -208,7 +212,7 @@ internal sealed class SocketTransport : ITransport
             {
                 return;
             }
-            catch (SocketException error) when (error.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
+            catch (SocketException error) when (error.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.WouldBlock)
             {
                 Counters.AcceptErrors.Add(); // the peer disconnected before it was accepted
             }
@@ -221,7 +225,7 @@ internal sealed class SocketTransport : ITransport
                     _sink!.OnAcceptFailed(error);
                 }
 
-                await Task.Delay(AcceptRetryDelay, _options.TimeProvider, _stop.Token)
+                await Strand.Current.Resume(Task.Delay(AcceptRetryDelay, _options.Timers), _stop.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

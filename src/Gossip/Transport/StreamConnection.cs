@@ -26,6 +26,7 @@ internal sealed class StreamConnection : ITransportConnection
     private readonly ILinkOpening _opening;
     private object _peer;
     private Exception? _error;
+    private volatile bool _isStopped;
     private bool _established;
     private bool _hasReceivedFrame;
     private bool _isHandlingFrame;
@@ -171,25 +172,28 @@ internal sealed class StreamConnection : ITransportConnection
     }
 
     /// <summary>
-    /// Cancels the connection's pending operations. It does so asynchronously, because the upper layer's callbacks must not run on the calling thread.
+    /// Cancels the connection's pending operations. It does so on another thread, because the upper layer's callbacks must not run on the calling thread.
     /// </summary>
-    private void Stop() => _ = _stop.CancelAsync();
+    private void Stop()
+    {
+        _isStopped = true;
+        Scheduler.For(TimeProvider.System).Cancel(_stop);
+    }
 
     private async Task RunLinkAsync()
     {
         using var link = await OpenAsync().ConfigureAwait(false);
         if (link is not null)
         {
-            var reading = ReadAsync(link);
-            await WriteAsync(link).ConfigureAwait(false);
-            ReportUnsent(); // without waiting for the reader, which can be busy for a long time
-            await reading.ConfigureAwait(false);
+            var writing = _queue.Writer.Start(() => WriteAsync(link));
+            await ReadAsync(link).ConfigureAwait(false);
+            await Strand.Current.Resume(writing, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
     private async Task<IByteLink?> OpenAsync()
     {
-        using var timeout = new CancellationTokenSource(IsAccepted ? _options.FirstFrameTimeout : _options.DialTimeout, _options.TimeProvider);
+        using var timeout = new CancellationTokenSource(IsAccepted ? _options.FirstFrameTimeout : _options.DialTimeout, _options.Timers);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
         try
         {
@@ -230,7 +234,7 @@ internal sealed class StreamConnection : ITransportConnection
                 await DeliverAsync(decoder).ConfigureAwait(false);
             }
         }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (_isStopped)
         {
             // The caller of Stop has reported the reason.
         }
@@ -247,7 +251,7 @@ internal sealed class StreamConnection : ITransportConnection
 
     private void Fail(Exception error)
     {
-        if (error is TlsRefusedException refused && !_stop.IsCancellationRequested)
+        if (error is TlsRefusedException refused && !_isStopped)
         {
             _counters.TlsRefused.Add();
             _sink.OnTlsRefused(Dialled, refused);
@@ -290,7 +294,7 @@ internal sealed class StreamConnection : ITransportConnection
                 Volatile.Write(ref _writingSince, Never);
                 if (_queue.ShouldWriterYield())
                 {
-                    await Task.Yield(); // lets the thread that called Flush return, instead of writing other senders' frames
+                    await _queue.YieldAsync().ConfigureAwait(false); // lets the thread that called Flush return, instead of writing other senders' frames
                 }
 
                 if (_queue.TryTakeBulkNotification())
@@ -299,12 +303,12 @@ internal sealed class StreamConnection : ITransportConnection
                 }
             }
 
-            if (!_stop.IsCancellationRequested)
+            if (!_isStopped)
             {
                 await link.CompleteAsync(_stop.Token).ConfigureAwait(false);
             }
         }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (_isStopped)
         {
             // The caller of Stop has reported the reason.
         }
@@ -313,9 +317,10 @@ internal sealed class StreamConnection : ITransportConnection
             Close(error);
         }
 
-        await Task.Yield(); // the caller goes on to call the upper layer, which must not run inside Flush
+        await _queue.YieldAsync().ConfigureAwait(false); // the upper layer, which is called below, must not run inside Flush
         Volatile.Write(ref _writingSince, Never);
         Volatile.Write(ref _shutDownAt, _options.TimeProvider.GetTimestamp());
+        ReportUnsent(); // without waiting for the reader, which can be busy for a long time
     }
 
     private void CountSentFrames(ReadOnlySpan<byte> frames)

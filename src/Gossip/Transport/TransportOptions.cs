@@ -79,4 +79,7 @@ internal sealed record TransportOptions
 
     /// <summary>The clock for all timeouts.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>That clock, with timers that do not wait for the thread pool.</summary>
+    public TimeProvider Timers => Scheduler.For(TimeProvider).Time;
 }

@@ -37,6 +37,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     private readonly Action<AgreementOutbox> _processOutbox;
     private readonly Action<Exception> _onFailed;
     private readonly PumpClock _clock;
+    private readonly Scheduler _scheduler;
     private readonly ITimer _timer;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _waitingBytes;
@@ -55,7 +56,8 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     {
         (_engine, _outbox, _processOutbox, _onFailed) = (engine, outbox, processOutbox, onFailed);
         _clock = new PumpClock(time);
-        _timer = time.CreateTimer(static pump => ((AgreementPump)pump!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _scheduler = Scheduler.For(time);
+        _timer = _scheduler.Time.CreateTimer(static pump => ((AgreementPump)pump!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public PumpClock Clock => _clock;
@@ -145,7 +147,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
         }
         else
         {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            _scheduler.Queue(this);
         }
     }
 

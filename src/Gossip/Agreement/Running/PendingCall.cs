@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -9,6 +11,7 @@ namespace Gossip.Agreement;
 internal sealed class PendingCall(bool isChange) : IThreadPoolWorkItem
 {
     private readonly TaskCompletionSource<ClientResult> _completion = new();
+    private readonly Strand? _strand = Strand.OfCall;
     private ClientResult? _result;
     private bool _hasBegun;
 
@@ -40,7 +43,14 @@ internal sealed class PendingCall(bool isChange) : IThreadPoolWorkItem
     {
         (Diagnosis, SupersedingTableDescription) = (diagnosis, supersedingTableDescription);
         Volatile.Write(ref _result, result);
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (_strand is null)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+        else
+        {
+            _strand.Post(this);
+        }
     }
 
     void IThreadPoolWorkItem.Execute() => _completion.TrySetResult(_result!);

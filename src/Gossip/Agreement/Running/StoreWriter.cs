@@ -1,4 +1,5 @@
-using System.Threading.Channels;
+using System.Collections.Concurrent;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -27,10 +28,10 @@ internal sealed class StoreWriter : IAsyncDisposable
 
     private readonly IAcceptorStore _store;
     private readonly Action<StoreCondition> _onConditionChanged;
-    private readonly Channel<Write> _queue = Channel.CreateUnbounded<Write>(new UnboundedChannelOptions { SingleReader = true, SingleWriter = true });
-    private readonly TimeProvider _time;
+    private readonly ConcurrentQueue<Write> _queue = new();
+    private readonly Scheduler _scheduler;
     private readonly CancellationTokenSource _closing = new();
-    private readonly Task _run;
+    private Task _run = Task.CompletedTask;
     private int _waiting;
     private volatile bool _areRepliesStopped;
 
@@ -41,8 +42,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     /// <param name="time">The clock.</param>
     public StoreWriter(IAcceptorStore store, Action<StoreCondition> onConditionChanged, TimeProvider time)
     {
-        (_store, _onConditionChanged, _time) = (store, onConditionChanged, time);
-        _run = store.IsDurable ? Task.Run(RunAsync) : Task.CompletedTask;
+        (_store, _onConditionChanged, _scheduler) = (store, onConditionChanged, Scheduler.For(time));
     }
 
     /// <summary>Whether so many replies wait for the disk that the acceptor should get no further requests.</summary>
@@ -59,8 +59,7 @@ internal sealed class StoreWriter : IAsyncDisposable
             return;
         }
 
-        Interlocked.Increment(ref _waiting);
-        _queue.Writer.TryWrite(new Write(record, checkpoint, onDurable));
+        Enqueue(new Write(record, checkpoint, onDurable));
     }
 
     /// <summary>
@@ -69,16 +68,14 @@ internal sealed class StoreWriter : IAsyncDisposable
     public void MarkOutdated()
     {
         _areRepliesStopped = true;
-        Interlocked.Increment(ref _waiting);
-        _queue.Writer.TryWrite(new Write(null, null, () => { }, IsOutdatedMark: true));
+        Enqueue(new Write(null, null, () => { }, IsOutdatedMark: true));
     }
 
     public async ValueTask DisposeAsync()
     {
-        _queue.Writer.TryComplete();
         await _closing.CancelAsync().ConfigureAwait(false);
         var closed = CloseAsync();
-        await Task.WhenAny(closed, Task.Delay(CloseTimeout, _time)).ConfigureAwait(false);
+        await Task.WhenAny(closed, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
     }
 
     private async Task CloseAsync()
@@ -88,13 +85,23 @@ internal sealed class StoreWriter : IAsyncDisposable
         _closing.Dispose();
     }
 
+    private void Enqueue(Write write)
+    {
+        _queue.Enqueue(write);
+        if (Interlocked.Increment(ref _waiting) == 1)
+        {
+            _run = _scheduler.Start(RunAsync);
+        }
+    }
+
+    /// <summary>Writes until no write is waiting.</summary>
     private async Task RunAsync()
     {
         List<Write> batch = [];
-        while (await _queue.Reader.WaitToReadAsync().ConfigureAwait(false))
+        do
         {
             batch.Clear();
-            while (_queue.Reader.TryRead(out var write))
+            while (_queue.TryDequeue(out var write))
             {
                 batch.Add(write);
             }
@@ -112,9 +119,8 @@ internal sealed class StoreWriter : IAsyncDisposable
                     _onConditionChanged(new StoreCondition(e, IsPermanent: true));
                 }
             }
-
-            Interlocked.Add(ref _waiting, -batch.Count);
         }
+        while (Interlocked.Add(ref _waiting, -batch.Count) > 0);
     }
 
     private async ValueTask WriteBatchAsync(List<Write> batch)
@@ -147,7 +153,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     private async ValueTask RetryAsync(Func<ValueTask> write)
     {
         var isReported = false;
-        var startedAt = _time.GetTimestamp();
+        var startedAt = _scheduler.Time.GetTimestamp();
         for (var delay = RetryMin; ; delay = delay * 2 < RetryMax ? delay * 2 : RetryMax)
         {
             try
@@ -157,14 +163,14 @@ internal sealed class StoreWriter : IAsyncDisposable
             }
             catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
             {
-                if (!isReported && _time.GetElapsedTime(startedAt) >= FailureTimeout)
+                if (!isReported && _scheduler.Time.GetElapsedTime(startedAt) >= FailureTimeout)
                 {
                     isReported = true;
                     _onConditionChanged(new StoreCondition(e, IsPermanent: false));
                 }
             }
 
-            await Task.Delay(delay, _time, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _scheduler.DelayAsync(delay, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         if (isReported && !_areRepliesStopped)

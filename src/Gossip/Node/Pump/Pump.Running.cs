@@ -5,7 +5,7 @@ namespace Gossip.Node;
 /// <content>The processing loop. Each run feeds a batch of queued items to the engine, and then processes the engine's output (the outbox).</content>
 internal sealed partial class Pump
 {
-    /// <summary>Handles one batch. Any remaining items are left to the thread pool, so that the calling thread can return to its own work.</summary>
+    /// <summary>Handles one batch. Any remaining items are left to another thread, so that the calling thread can return to its own work.</summary>
     private void Run()
     {
         try

@@ -12,7 +12,7 @@ namespace Gossip.Node;
 /// output (the outbox), and sets a timer for the engine's next deadline. Users' messages bypass the queue.
 /// </summary>
 /// <remarks>
-/// The pump has no thread of its own: queueing an item starts it, unless it is already running. Most callers schedule the pump on the thread pool. The
+/// The pump has no thread of its own: queueing an item starts it, unless it is already running. Most callers leave it to the <see cref="Scheduler"/>. The
 /// exceptions are the timer callback and the thread that reads datagrams, which run one batch of items inline. They do so because, in a quiet cluster, waking
 /// another thread costs more than the work itself. In measurements, those wake-ups took two thirds of an idle node's processor time.
 /// </remarks>
@@ -45,6 +45,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     private readonly SemaphoreSlim _largeFrameSlots = new(LargeFrameSlots, LargeFrameSlots);
     private readonly int _largeFrameThreshold;
     private readonly int _maxFrameSize;
+    private readonly Scheduler _scheduler;
     private readonly PumpTimer _timer;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PumpCall> _calls = [];
@@ -64,6 +65,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         _largeFrameThreshold = PacketComposer.MaxFrameSize(engineOptions);
         _maxFrameSize = PacketComposer.MaxReceivedFrameSize(engineOptions);
         _queue = Channel.CreateBounded<PumpItem>(new BoundedChannelOptions(QueueCapacity) { SingleReader = true });
+        _scheduler = Scheduler.For(time);
         _timer = new PumpTimer(time, Clock, OnTimer);
     }
 
@@ -107,7 +109,8 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         }
 
         Wake(inline: false);
-        return await call.Result.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Strand.ResumeCall(call.Result, cancellationToken).ConfigureAwait(false);
+        return await call.Result.ConfigureAwait(false);
     }
 
     /// <summary>Replaces the engine when the node gets a new generation. Called on the pump.</summary>
@@ -253,7 +256,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         var hasSlot = false;
         try
         {
-            await slots.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Strand.EnterAsync(slots, Strand.Current, cancellationToken).ConfigureAwait(false);
             hasSlot = true;
             item = PumpItem.FromPacket(connection.Peer, connection.Id, packet.Span); // copied only once the frame has a slot, to bound memory
             await _queue.Writer.WriteAsync(item, cancellationToken).ConfigureAwait(false);
@@ -294,7 +297,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         }
         else
         {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            _scheduler.Queue(this);
         }
     }
 }

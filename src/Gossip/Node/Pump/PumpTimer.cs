@@ -4,7 +4,7 @@ namespace Gossip.Node;
 
 /// <summary>
 /// Wakes the pump (the membership engine's processing loop) at the engine's next deadline. Usually no timer is needed: the thread that reads datagrams (the
-/// reader) ends its wait at the deadline, and runs the pump itself. A timer costs more, because it wakes a thread-pool thread. It is therefore used only if
+/// reader) ends its wait at the deadline, and runs the pump itself. A timer costs more, because it wakes two other threads. It is therefore used only if
 /// the deadline moves earlier while the reader waits, or if there is no reader.
 /// </summary>
 internal sealed class PumpTimer : IAsyncDisposable
@@ -31,7 +31,7 @@ internal sealed class PumpTimer : IAsyncDisposable
     {
         _clock = clock;
         _isRealTime = ReferenceEquals(time, TimeProvider.System); // a socket wait always uses the system clock
-        _timer = time.CreateTimer(
+        _timer = Scheduler.For(time).Time.CreateTimer(
             _ =>
             {
                 Volatile.Write(ref _armedDeadline, long.MaxValue); // the timer may have fired early; the next run of the pump sets it again

@@ -156,7 +156,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         if (!task.IsCompleted)
         {
             // Also wait for the end of the pump, because a call that is queued after its last batch never completes.
-            await Task.WhenAny(task, _pump.Ended).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Task.WhenAny(Strand.ResumeCall(task, CancellationToken.None), _pump.Ended).WaitAsync(cancellationToken).ConfigureAwait(false);
             if (!task.IsCompleted)
             {
                 throw CreateStoppedException();

@@ -106,7 +106,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
             }
             catch (CoordinationUnavailableException) when (timeout == Timeout.InfiniteTimeSpan && Host is null)
             {
-                await Task.Delay(RetryPause, _hosting.Time, cancellationToken).ConfigureAwait(false);
+                await Scheduler.For(_hosting.Time).DelayAsync(RetryPause, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -173,7 +173,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     {
         if (_table.Agreement.Setup.OffersVote && Interlocked.Exchange(ref _isSearching, 1) == 0)
         {
-            _search = Task.Run(SearchAsync, CancellationToken.None);
+            _search = Scheduler.For(_hosting.Time).Start(SearchAsync);
         }
     }
 
@@ -188,14 +188,14 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
             AgreementLog.CoordinationNotOpened(_hosting.Logger, e);
         }
 
-        await Task.Delay(SearchPause, _hosting.Time, _hosting.Stopped).ConfigureAwait(false);
+        await Scheduler.For(_hosting.Time).DelayAsync(SearchPause, _hosting.Stopped).ConfigureAwait(false);
         Volatile.Write(ref _isSearching, 0);
     }
 
     private async Task<CoordinationHost?> OpenAsync(bool createIfMissing, CancellationToken cancellationToken)
     {
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _hosting.Stopped);
-        await _openLock.WaitAsync(linkedCts.Token).ConfigureAwait(false);
+        await Strand.EnterAsync(_openLock, Strand.OfCall, linkedCts.Token).ConfigureAwait(false);
         try
         {
             if (Host is { } opened)

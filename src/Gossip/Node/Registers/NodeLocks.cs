@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 
 namespace Gossip.Node;
 
@@ -47,7 +48,8 @@ internal sealed class NodeLocks : IAsyncDisposable
         (_register, _encode, _onResult, _operationTimeout) = (register, encode, onResult, operationTimeout);
         var setup = register.Setup;
         _agent = new LockAgent(setup.Self, setup.Address.ToString(), leaseTime, _outbox);
-        _timer = time.CreateTimer(static locks => ((NodeLocks)locks!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = Scheduler.For(time).Time.CreateTimer(
+            static locks => ((NodeLocks)locks!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The validity of the node's lease; null while it is not known to be valid.</summary>

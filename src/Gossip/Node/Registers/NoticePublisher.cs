@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Engine;
+using Gossip.Primitives;
 
 namespace Gossip.Node;
 
@@ -19,7 +20,7 @@ internal sealed class NoticePublisher : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly RegisterFacts _keys;
     private readonly ISystemFacts _facts;
-    private readonly TimeProvider _time;
+    private readonly Scheduler _scheduler;
     private readonly Action<MetadataLimitException> _onRefused;
     private readonly Task _run;
     private AgreementNotice? _notice;
@@ -32,8 +33,8 @@ internal sealed class NoticePublisher : IAsyncDisposable
     /// <param name="stopped">Ends the publisher.</param>
     public NoticePublisher(RegisterFacts keys, ISystemFacts facts, Action<MetadataLimitException> onRefused, TimeProvider time, CancellationToken stopped)
     {
-        (_keys, _facts, _onRefused, _time) = (keys, facts, onRefused, time);
-        _run = Task.Run(() => RunAsync(stopped), CancellationToken.None);
+        (_keys, _facts, _onRefused, _scheduler) = (keys, facts, onRefused, Scheduler.For(time));
+        _run = _scheduler.Start(() => RunAsync(stopped));
     }
 
     /// <summary>Sets the values to announce. A height of -1 means that there is no height to announce.</summary>
@@ -76,7 +77,7 @@ internal sealed class NoticePublisher : IAsyncDisposable
         var isRefused = false;
         while (true)
         {
-            await _due.WaitAsync(stopped).ConfigureAwait(false);
+            await Strand.ResumeCall(_due.WaitAsync(CancellationToken.None), stopped).ConfigureAwait(false);
             AgreementNotice notice;
             long height;
             lock (_gate)
@@ -112,7 +113,7 @@ internal sealed class NoticePublisher : IAsyncDisposable
                 ScheduleNext();
             }
 
-            await Task.Delay(MinInterval, _time, stopped).ConfigureAwait(false);
+            await _scheduler.DelayAsync(MinInterval, stopped).ConfigureAwait(false);
         }
     }
 }

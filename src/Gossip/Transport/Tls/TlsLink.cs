@@ -1,13 +1,12 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using Gossip.Primitives;
 
 namespace Gossip.Transport;
 
 /// <summary>A link over TLS on a TCP socket.</summary>
-internal sealed class TlsLink(SslStream stream, Socket socket, NodeEndpoint remote, NodeId peer) : IByteLink
+internal sealed class TlsLink(SslStream stream, WatchedSocket socket, NodeId peer) : IByteLink
 {
-    public NodeEndpoint RemoteEndpoint => remote;
+    public NodeEndpoint RemoteEndpoint => socket.Remote;
 
     public NodeId RemoteNode => peer;
 
@@ -18,7 +17,7 @@ internal sealed class TlsLink(SslStream stream, Socket socket, NodeEndpoint remo
     public async ValueTask CompleteAsync(CancellationToken cancellationToken)
     {
         await stream.ShutdownAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        socket.Shutdown(SocketShutdown.Send);
+        socket.Complete();
     }
 
     public void Dispose() => stream.Dispose();

@@ -34,12 +34,11 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
 
     [SuppressMessage(
         "Security", "CA5359", Justification = "The certificate is checked right after the handshake, before any data of the cluster is sent or read.")]
-    private async ValueTask<IByteLink> OpenAsync(Socket socket, bool isDialled, CancellationToken cancellationToken)
+    private async ValueTask<IByteLink> OpenAsync(WatchedSocket socket, bool isDialled, CancellationToken cancellationToken)
     {
-        var socketStream = new TlsSocketStream(socket);
         var credentials = _credentials.Current;
         var verdict = TlsVerdict.Missing;
-        var stream = new SslStream(socketStream, leaveInnerStreamOpen: false, (sender, certificate, chain, errors) =>
+        var stream = new SslStream(new TlsSocketStream(socket), leaveInnerStreamOpen: false, (sender, certificate, chain, errors) =>
         {
             verdict = _check.Check(sender, certificate as X509Certificate2, chain, errors, isDialled || options.RequireClientCertificate);
             return true;
@@ -54,15 +53,15 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
                 throw new AuthenticationException("the other side speaks TLS, but is not a gossip node");
             }
 
-            var introduction = new TlsIntroduction(stream, socketStream.Remote, Self, verdict, _check);
+            var introduction = new TlsIntroduction(stream, socket.Remote, Self, verdict, _check);
             var peer = await (isDialled ? introduction.RunAsClientAsync(cancellationToken) : introduction.RunAsServerAsync(cancellationToken))
                 .ConfigureAwait(false);
-            return new TlsLink(stream, socket, socketStream.Remote, peer);
+            return new TlsLink(stream, socket, peer);
         }
         catch (Exception e)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw e is AuthenticationException ? TlsRefusedException.HandshakeFailed(socketStream.Remote, e) : e;
+            throw e is AuthenticationException ? TlsRefusedException.HandshakeFailed(socket.Remote, e) : e;
         }
     }
 
@@ -94,7 +93,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
     {
         public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
         {
-            var socket = await SocketDial.ConnectAsync(peer, cancellationToken).ConfigureAwait(false);
+            var socket = await WatchedSocket.ConnectAsync(peer, cancellationToken).ConfigureAwait(false);
             try
             {
                 return await links.OpenAsync(socket, isDialled: true, cancellationToken).ConfigureAwait(false);
@@ -113,7 +112,8 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
 
     private sealed class AcceptedOpening(TlsLinks links, Socket socket) : ILinkOpening
     {
-        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => links.OpenAsync(socket, isDialled: false, cancellationToken);
+        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) =>
+            links.OpenAsync(new WatchedSocket(socket), isDialled: false, cancellationToken);
 
         public void Dispose() => socket.Dispose();
     }

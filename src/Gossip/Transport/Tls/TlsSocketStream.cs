@@ -1,33 +1,52 @@
-using System.Net;
-using System.Net.Sockets;
-using Gossip.Primitives;
-
 namespace Gossip.Transport;
 
 /// <summary>The socket stream that TLS runs on. It checks the first bytes received, so that a peer without TLS is recognised at once.</summary>
-internal sealed class TlsSocketStream : NetworkStream
+internal sealed class TlsSocketStream(WatchedSocket socket) : Stream
 {
     private bool _hasStartedReading;
 
-    public TlsSocketStream(Socket socket)
-        : base(socket, ownsSocket: true)
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
     {
-        try
-        {
-            socket.NoDelay = true;
-            Remote = NodeEndpoint.From((IPEndPoint)socket.RemoteEndPoint!);
-        }
-        catch
-        {
-            Dispose();
-            throw;
-        }
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
     }
 
-    public NodeEndpoint Remote { get; }
-
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _hasStartedReading || buffer.Length < TlsRecord.HeaderSize ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
+        _hasStartedReading || buffer.Length < TlsRecord.HeaderSize
+            ? socket.ReceiveAsync(buffer, cancellationToken)
+            : ReadFirstAsync(buffer, cancellationToken);
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        socket.SendAsync(buffer, cancellationToken);
+
+    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public override void Flush()
+    {
+        // Nothing is buffered.
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        socket.Dispose();
+        base.Dispose(disposing);
+    }
 
     private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
@@ -39,6 +58,6 @@ internal sealed class TlsSocketStream : NetworkStream
         }
 
         await WriteAsync(TlsRecord.UnexpectedMessageAlert, cancellationToken).ConfigureAwait(false);
-        throw TlsRefusedException.RemoteHasNoTls(Remote);
+        throw TlsRefusedException.RemoteHasNoTls(socket.Remote);
     }
 }

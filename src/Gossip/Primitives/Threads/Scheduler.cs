@@ -1,0 +1,60 @@
+namespace Gossip.Primitives;
+
+/// <summary>
+/// Runs the work that must not wait behind the application's: probes, votes, renewals and the loss of locks. With the system clock it uses the library's own
+/// threads. With any other clock it uses that clock's timers and the thread pool, which is where tests and simulations control and observe a node's work.
+/// </summary>
+internal sealed class Scheduler
+{
+    private static readonly Scheduler OwnThreads = new(new WatcherTime());
+
+    private Scheduler(TimeProvider time) => Time = time;
+
+    /// <summary>The clock, for creating timers.</summary>
+    public TimeProvider Time { get; }
+
+    private bool HasOwnThreads => Time is WatcherTime;
+
+    public static Scheduler For(TimeProvider time) => ReferenceEquals(time, TimeProvider.System) ? OwnThreads : new Scheduler(time);
+
+    public void Queue(IThreadPoolWorkItem item)
+    {
+        if (HasOwnThreads)
+        {
+            Workers.Queue(item);
+        }
+        else
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
+        }
+    }
+
+    /// <summary>Begins an asynchronous method. It stays off the thread pool as long as it awaits only through <see cref="Strand.ResumeCall"/>.</summary>
+    public Task Start(Func<Task> flow) => HasOwnThreads ? new Strand(makesCalls: true).Start(flow) : Task.Run(flow, CancellationToken.None);
+
+    /// <summary>Pauses a method that <see cref="Start"/> began.</summary>
+    public Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken) =>
+        Strand.ResumeCall(Task.Delay(delay, Time, cancellationToken), CancellationToken.None);
+
+    /// <summary>Cancels a token on another thread, because its callbacks are users' code. They may block, and their exceptions are ignored.</summary>
+    public void Cancel(CancellationTokenSource source)
+    {
+        if (!HasOwnThreads)
+        {
+            _ = source.CancelAsync();
+            return;
+        }
+
+        Workers.Queue(() =>
+        {
+            try
+            {
+                source.Cancel();
+            }
+            catch (AggregateException)
+            {
+                // All callbacks have run. No caller could handle what one of them threw.
+            }
+        });
+    }
+}

@@ -1,0 +1,209 @@
+using System.Net.Sockets;
+
+namespace Gossip.Primitives;
+
+/// <summary>
+/// The one thread of the process that waits for the library's timers and sockets. The timers and sockets of .NET cannot do that, because they report through
+/// the thread pool. The thread runs nothing but short callbacks, which pass their work on to the <see cref="Workers"/>.
+/// </summary>
+internal static class Watcher
+{
+    /// <summary>
+    /// How long guarded sockets are left alone after one was readable. Under load, the thread then wakes at most 100 times a second, whatever the traffic.
+    /// </summary>
+    private static readonly long GuardPause = TimeSpan.FromMilliseconds(20).Ticks;
+
+    /// <summary>The longest wait. Select takes no more than 35 minutes.</summary>
+    private static readonly long MaxWait = TimeSpan.FromMinutes(30).Ticks;
+
+    private static readonly object Gate = new(); // an object, because Close waits on it
+    private static readonly PumpClock Clock = new(TimeProvider.System);
+    private static readonly Dictionary<IThreadPoolWorkItem, long> Alarms = [];
+    private static readonly Dictionary<Socket, Action> Guards = [];
+    private static readonly Dictionary<Socket, Action> Reads = [];
+    private static readonly Dictionary<Socket, Action> Writes = [];
+    private static readonly HashSet<Socket> Closing = [];
+    private static Doorbell? _bell;
+
+    /// <summary>When the current wait ends by itself. Zero while the thread is about to look at all its lists again.</summary>
+    private static long _wakeAt;
+    private static long _guardAt;
+
+    /// <summary>Queues an item to the workers after a delay, which may be infinite. Replaces the item's earlier alarm.</summary>
+    public static void SetAlarm(IThreadPoolWorkItem item, TimeSpan delay)
+    {
+        lock (Gate)
+        {
+            if (delay == Timeout.InfiniteTimeSpan)
+            {
+                Alarms.Remove(item);
+            }
+            else
+            {
+                WakeBy(Alarms[item] = Clock.Ticks + delay.Ticks);
+            }
+        }
+    }
+
+    /// <summary>Calls <paramref name="onReadable"/> from time to time while a socket has unread bytes, until <see cref="Close"/>.</summary>
+    public static void Guard(Socket socket, Action onReadable) => Add(Guards, socket, onReadable);
+
+    /// <summary>Calls <paramref name="onReady"/> once a socket is ready, has failed, or is closed. Replaces an earlier such request.</summary>
+    public static void Notify(Socket socket, SelectMode mode, Action onReady) => Add(mode == SelectMode.SelectRead ? Reads : Writes, socket, onReady);
+
+    /// <summary>Disposes a socket that may be watched. Disposing it directly during the thread's wait would reset the connection.</summary>
+    public static void Close(Socket socket)
+    {
+        lock (Gate)
+        {
+            WakeBy(0);
+            Closing.Add(socket);
+            while (Closing.Contains(socket))
+            {
+                Monitor.Wait(Gate);
+            }
+        }
+    }
+
+    private static void Add(Dictionary<Socket, Action> list, Socket socket, Action callback)
+    {
+        lock (Gate)
+        {
+            if (socket.SafeHandle.IsClosed)
+            {
+                callback();
+                return;
+            }
+
+            WakeBy(0);
+            list[socket] = callback;
+        }
+    }
+
+    private static void WakeBy(long time)
+    {
+        if (_bell is null)
+        {
+            var bell = new Doorbell();
+            new Thread(() => Run(bell)) { IsBackground = true, Name = "gossip watcher" }.UnsafeStart();
+            _bell = bell;
+        }
+        else if (time < _wakeAt)
+        {
+            _wakeAt = 0;
+            _bell.Ring();
+        }
+    }
+
+    private static void Run(Doorbell bell)
+    {
+        List<Socket> readable = [], writable = [], failed = [];
+        while (true)
+        {
+            TimeSpan wait;
+            lock (Gate)
+            {
+                _wakeAt = 0;
+                var now = Clock.Ticks;
+                Report(bell, readable, writable, failed, now);
+                CloseSockets();
+                _wakeAt = Math.Min(FireAlarms(now), now < _guardAt ? _guardAt : long.MaxValue);
+                wait = TimeSpan.FromTicks(_wakeAt - now + TimeSpan.TicksPerMillisecond - 1); // waits are truncated to milliseconds
+                readable.Add(bell.Socket);
+                readable.AddRange(Reads.Keys);
+                writable.AddRange(Writes.Keys);
+                if (now >= _guardAt)
+                {
+                    readable.AddRange(Guards.Keys);
+                }
+
+                if (OperatingSystem.IsWindows())
+                {
+                    failed.AddRange(Writes.Keys); // there, a failed connect does not make its socket writable
+                }
+            }
+
+            try
+            {
+                Socket.Select(readable, writable, failed, wait);
+            }
+            catch (SocketException)
+            {
+                // The system lacks memory. Reporting all sockets as ready is harmless, and keeps them working.
+                readable.Remove(bell.Socket);
+                lock (Gate)
+                {
+                    Monitor.Wait(Gate, TimeSpan.FromTicks(GuardPause));
+                }
+            }
+        }
+    }
+
+    private static void Report(Doorbell bell, List<Socket> readable, List<Socket> writable, List<Socket> failed, long now)
+    {
+        var wasGuarding = now >= _guardAt;
+        foreach (var socket in readable)
+        {
+            if (socket == bell.Socket)
+            {
+                bell.Answer();
+            }
+            else if (!TryNotify(Reads, socket) && wasGuarding && Guards.TryGetValue(socket, out var onReadable))
+            {
+                _guardAt = now + GuardPause;
+                onReadable();
+            }
+        }
+
+        writable.AddRange(failed);
+        foreach (var socket in writable)
+        {
+            TryNotify(Writes, socket);
+        }
+
+        readable.Clear();
+        writable.Clear();
+        failed.Clear();
+    }
+
+    private static bool TryNotify(Dictionary<Socket, Action> list, Socket socket)
+    {
+        list.Remove(socket, out var onReady);
+        onReady?.Invoke();
+        return onReady is not null;
+    }
+
+    private static void CloseSockets()
+    {
+        foreach (var socket in Closing)
+        {
+            socket.Dispose();
+            Guards.Remove(socket);
+            TryNotify(Reads, socket);
+            TryNotify(Writes, socket);
+        }
+
+        Closing.Clear();
+        Monitor.PulseAll(Gate);
+    }
+
+    /// <summary>Queues the items that are due, and returns the time of the next alarm.</summary>
+    private static long FireAlarms(long now)
+    {
+        var next = now + MaxWait;
+        foreach (var (item, due) in Alarms)
+        {
+            if (due <= now)
+            {
+                Alarms.Remove(item);
+                Workers.Queue(item);
+            }
+            else
+            {
+                next = Math.Min(next, due);
+            }
+        }
+
+        return next;
+    }
+}

@@ -1,0 +1,131 @@
+namespace Gossip.Primitives;
+
+/// <summary>
+/// The library's own threads, shared by all nodes of the process. Work that keeps a node alive runs here, because the application can fill the thread pool
+/// with items that block. An item never waits behind another one: if all threads are busy, a new one starts. An idle process keeps one thread.
+/// </summary>
+internal static class Workers
+{
+    /// <summary>How long a thread waits for work before it ends.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly Lock Gate = new();
+    private static readonly Queue<IThreadPoolWorkItem> Items = [];
+
+    /// <summary>The signals of the waiting threads. The last one is woken first, so that surplus threads reach their timeout.</summary>
+    private static readonly List<ManualResetEventSlim> Idle = [];
+
+    /// <summary>
+    /// Whether a thread has been woken or started, and has not looked for an item yet. That thread summons the next one, so a burst of short items needs few
+    /// threads.
+    /// </summary>
+    private static bool _isThreadComing;
+
+    public static void Queue(IThreadPoolWorkItem item)
+    {
+        lock (Gate)
+        {
+            Items.Enqueue(item);
+        }
+
+        Summon();
+    }
+
+    public static void Queue(Action action) => Queue(new WorkItem(action));
+
+    private static void Summon()
+    {
+        ManualResetEventSlim? idle = null;
+        lock (Gate)
+        {
+            if (_isThreadComing || Items.Count == 0)
+            {
+                return;
+            }
+
+            _isThreadComing = true;
+            if (Idle.Count > 0)
+            {
+                idle = Idle[^1];
+                Idle.RemoveAt(Idle.Count - 1);
+            }
+        }
+
+        if (idle is not null)
+        {
+            idle.Set();
+            return;
+        }
+
+        try
+        {
+            new Thread(Work) { IsBackground = true, Name = "gossip worker" }.UnsafeStart();
+        }
+        catch (OutOfMemoryException)
+        {
+            // The process is at its limit of threads. The next thread that finishes an item takes this one.
+            lock (Gate)
+            {
+                _isThreadComing = false;
+            }
+        }
+    }
+
+    private static void Work()
+    {
+        using var signal = new ManualResetEventSlim(initialState: false, spinCount: 0); // spinning would cost an idle node processor time
+        do
+        {
+            for (var isSummoned = true; TryRunItem(isSummoned, signal); isSummoned = false)
+            {
+                // Until the queue is empty.
+            }
+        }
+        while (WaitUntilSummoned(signal));
+    }
+
+    /// <summary>Runs the next item. If there is none, lists this thread as idle.</summary>
+    private static bool TryRunItem(bool isSummoned, ManualResetEventSlim signal)
+    {
+        IThreadPoolWorkItem? item;
+        lock (Gate)
+        {
+            _isThreadComing &= !isSummoned;
+            if (!Items.TryDequeue(out item))
+            {
+                signal.Reset();
+                Idle.Add(signal);
+                return false;
+            }
+        }
+
+        Summon();
+        item.Execute();
+        return true;
+    }
+
+    /// <summary>Returns false if this thread is surplus and should end.</summary>
+    private static bool WaitUntilSummoned(ManualResetEventSlim signal)
+    {
+        if (!signal.Wait(IdleTimeout))
+        {
+            lock (Gate)
+            {
+                if (Idle.Count > 1 && Idle.Remove(signal))
+                {
+                    return false;
+                }
+            }
+
+            signal.Wait();
+        }
+
+        return true;
+    }
+}
+
+/// <summary>An action as a work item.</summary>
+internal sealed class WorkItem(Action action) : IThreadPoolWorkItem
+{
+    public void Execute() => action();
+}
