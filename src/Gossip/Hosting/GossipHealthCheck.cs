@@ -65,7 +65,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             return HealthCheckResult.Degraded("The node has seeds, but is the only member. See the log for the result of contacting each seed.", data: data);
         }
 
-        return score >= DegradedHealthScore
+        return runtime.StoreError is { } storeError ? HealthCheckResult.Degraded($"This node cannot vote. {storeError.Message}", storeError, data)
+            : score >= DegradedHealthScore
             ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
             : HealthCheckResult.Healthy(summary, data);
 

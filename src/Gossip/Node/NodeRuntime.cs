@@ -121,6 +121,9 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     /// </summary>
     public Exception? FatalError => PumpFailure ?? Table?.Agreement.Failure ?? Coordination?.Host?.Agreement.Failure;
 
+    /// <summary>The error that keeps the node from writing to its data directory at present, or null.</summary>
+    public Exception? StoreError => Table?.Agreement.StoreError ?? Coordination?.Host?.Agreement.StoreError;
+
     /// <summary>Whether any of the node's processing loops (pumps) has work to do.</summary>
     public bool IsBusy => Pump.IsBusy || Table?.Agreement.IsBusy == true || Coordination?.Host?.Agreement.IsBusy == true;
 

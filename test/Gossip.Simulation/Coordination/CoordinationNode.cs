@@ -1,6 +1,7 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Primitives;
+using Gossip.Simulation.Registers;
 
 namespace Gossip.Simulation.Coordination;
 
@@ -14,6 +15,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
     private readonly Queue<Action<CoordinationNode>> _held = [];
     private readonly List<AcceptorRecord> _log = [];
+    private readonly List<AcceptorRecord> _unflushed = [];
     private readonly Dictionary<long, Action<ClientResult>> _calls = [];
     private readonly Dictionary<long, CoordinationChange> _changes = [];
     private AgreementOutbox _outbox = new();
@@ -51,6 +53,9 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     /// <summary>The results of the node's requests, with their times.</summary>
     public List<(long At, LockUpdate News)> Updates { get; } = [];
 
+    /// <summary>Whether a crash would interrupt a write to the disk.</summary>
+    public bool IsWriting => _unflushed.Count > 0;
+
     /// <summary>Whether the node waits for the answer to a renewal of its lease.</summary>
     public bool IsRenewing => _changes.Values.Any(static change => change is RenewLease);
 
@@ -85,6 +90,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     {
         IsUp = false;
         Resume();
+        InterruptWrite();
         _held.Clear();
         _calls.Clear();
         _changes.Clear();
@@ -288,9 +294,30 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         }
     });
 
+    private void InterruptWrite()
+    {
+        if (IsWriting)
+        {
+            var fate = TornWrite.Interrupt(_unflushed, new RecordFormat(world.Values), world.Random);
+            world.InterruptedWrites.Add(fate);
+            _log.AddRange(fate == WriteFate.Whole ? _unflushed : []);
+            _unflushed.Clear();
+        }
+    }
+
     /// <summary>Sends a reply when its record is durable.</summary>
     private void Flush(GatedReply gated)
     {
+        if (gated.Record is not null)
+        {
+            _unflushed.Add(gated.Record);
+        }
+
+        if (gated.Reply is not null && !world.Plant.WaitsForFlush)
+        {
+            Reply(gated.To, gated.Reply);
+        }
+
         _flushedAt = Math.Max(_flushedAt, world.Now + (gated.Record is null ? 0 : world.SlowFlush.Ticks + world.Random.NextTicks(FlushMax)));
         var life = Life;
         world.At(_flushedAt, () => Receive(_ =>
@@ -302,21 +329,27 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
             if (gated.Record is { } record)
             {
+                _unflushed.RemoveAt(0);
                 _log.Add(record);
             }
 
             if (gated.Reply is { } reply)
             {
-                var bytes = AgreementFormat.Encode(reply);
-                world.Send(Index, gated.To.Id, node =>
-                {
-                    if (node.Self == gated.To)
-                    {
-                        node.Call((engine, now) => engine.OnReply(now, Id, Read<AcceptorReply>(bytes)));
-                    }
-                });
+                Reply(gated.To, reply);
             }
         }));
+    }
+
+    private void Reply(NodeInstance to, AcceptorReply reply)
+    {
+        var bytes = AgreementFormat.Encode(reply);
+        world.Send(Index, to.Id, node =>
+        {
+            if (node.Self == to)
+            {
+                node.Call((engine, now) => engine.OnReply(now, Id, Read<AcceptorReply>(bytes)));
+            }
+        });
     }
 
     private T Read<T>(byte[] bytes)

@@ -20,6 +20,9 @@ internal class CoordinationPlant
         () => new ForgottenRefusal(),
     }.ToDictionary(create => create().GetType().Name);
 
+    /// <summary>Whether a reply waits until its record is durable.</summary>
+    public virtual bool WaitsForFlush => true;
+
     public virtual IRegisterFormat Format(IRegisterFormat format) => format;
 
     public virtual CoordinationState? StateOf(IRegisterState? state) => (CoordinationState?)state;

@@ -1,6 +1,7 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Primitives;
+using Gossip.Simulation.Registers;
 
 namespace Gossip.Simulation.Coordination;
 
@@ -40,6 +41,8 @@ internal sealed class CoordinationWorld
     public List<CoordinationNode> Nodes { get; } = [];
 
     public LockHistory Locks { get; } = new();
+
+    public List<WriteFate> InterruptedWrites { get; } = [];
 
     public long Now { get; private set; }
 

@@ -34,6 +34,9 @@ internal sealed class LateChangeRun(CoordinationSetup setup, CoordinationPlant? 
             writer.Write(Add("other"), Patience, static _ => { });
         }
 
+        // The machine does not know that it slept, so its first new write may carry an old serial and be refused, too. The next write must succeed.
+        _world.Run(Patience);
+        writer.Write(Add("other"), Patience, static _ => { });
         return Check(writer);
     }
 

@@ -26,18 +26,49 @@ internal sealed class StoreRun
     public static IReadOnlyList<StoreOperation> Play(CoordinationSetup setup, out ViolationException? violation, CoordinationPlant? plant = null)
     {
         var run = new StoreRun(setup with { Users = 0, Loss = 0.1 }, plant);
-        run.Play();
-        violation = LinearizationSearch<CoordinationState>.IsLinearizable(run._history, CoordinationState.Empty, static state => state.Save())
-            ? null
-            : new ViolationException(Linearizability, string.Join(Environment.NewLine, run._history));
+        violation = run.Play(new StoreFaults(run._world).Begin);
         return run._history;
     }
 
-    private void Play()
+    /// <summary>Runs a seed in which some or all machines lose their power while they write to slow disks.</summary>
+    /// <returns>The fates of the interrupted writes.</returns>
+    public static IReadOnlyList<WriteFate> PlayPowerFailures(CoordinationSetup setup, out ViolationException? violation, CoordinationPlant? plant = null)
+    {
+        var run = new StoreRun(setup with { Users = 0, Loss = 0, IsDurable = true }, plant);
+        run._world.SlowFlush = TimeSpan.FromMilliseconds(30);
+        violation = run.Play(run.PlanPowerFailure);
+        return run._world.InterruptedWrites;
+    }
+
+    private void PlanPowerFailure() => _world.After(_world.Between(0.5, 1.5), FailPowerAtWrite);
+
+    private void FailPowerAtWrite()
+    {
+        if (!_world.Nodes.Exists(static node => node.IsWriting))
+        {
+            _world.After(TimeSpan.FromMilliseconds(10), FailPowerAtWrite);
+            return;
+        }
+
+        var isGeneral = _world.Chance(0.5);
+        foreach (var node in _world.Nodes.Where(node => node.IsUp && (isGeneral || _world.Chance(0.4))))
+        {
+            node.Kill();
+            _world.After(_world.Between(0.05, 0.4), () =>
+            {
+                node.Start();
+                Think(node, CoordinationState.Empty);
+            });
+        }
+
+        _world.After(Patience, PlanPowerFailure);
+    }
+
+    private ViolationException? Play(Action beginFaults)
     {
         _world.Start();
         _world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(static node => !node.Engine.Lineage.IsNone));
-        new StoreFaults(_world).Begin();
+        beginFaults();
         foreach (var node in _world.Nodes)
         {
             Think(node, CoordinationState.Empty);
@@ -45,6 +76,9 @@ internal sealed class StoreRun
 
         _world.Run(TimeSpan.FromMinutes(3), () => _history.Count >= MostOperations);
         _world.Run(Patience * 2); // calls that are under way end
+        return LinearizationSearch<CoordinationState>.IsLinearizable(_history, CoordinationState.Empty, static state => state.Save())
+            ? null
+            : new ViolationException(Linearizability, string.Join(Environment.NewLine, _history));
     }
 
     private void Think(CoordinationNode node, CoordinationState known) => _world.After(_world.Between(0, 0.3), () => node.Receive(_ => Act(node, known)));
@@ -104,6 +138,12 @@ internal sealed class StoreRun
             _ => new StoreCondition(StoreConditionKind.Version, key, known.Find(key)?.Version ?? 0),
         };
     }
+}
+
+/// <summary>Voters reply before their records are durable.</summary>
+internal sealed class EarlyReply : CoordinationPlant
+{
+    public override bool WaitsForFlush => false;
 }
 
 /// <summary>Short faults, because a history that can be checked is short.</summary>

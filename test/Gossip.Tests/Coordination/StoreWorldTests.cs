@@ -1,4 +1,5 @@
 using Gossip.Simulation.Coordination;
+using Gossip.Simulation.Registers;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;
@@ -23,11 +24,31 @@ public sealed class StoreWorldTests
     }
 
     [Fact]
-    public void Simulation_detects_a_refusal_whose_result_is_forgotten() => AssertDetected(static () => new ForgottenRefusal());
-
-    private static void AssertDetected(Func<CoordinationPlant> plant) => Assert.Contains(Enumerable.Range(1, 1000), seed =>
+    public void Simulation_detects_a_refusal_whose_result_is_forgotten() => Assert.Contains(Enumerable.Range(1, 1000), seed =>
     {
-        StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, plant());
+        StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, new ForgottenRefusal());
+        return violation is not null;
+    });
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public void Store_is_linearizable_when_power_failures_tear_writes()
+    {
+        HashSet<WriteFate> fates = [];
+        for (var seed = 1; seed <= LongAttribute.Size(sample: 8, whole: 200); seed++)
+        {
+            fates.UnionWith(StoreRun.PlayPowerFailures(CoordinationRun.Draw((ulong)seed), out var violation));
+
+            Assert.True(violation is null, $"seed {seed}: {violation?.Message}");
+        }
+
+        Assert.Equal(Enum.GetValues<WriteFate>(), fates.Order());
+    }
+
+    [Fact]
+    public void Simulation_detects_a_reply_before_the_flush() => Assert.Contains(Enumerable.Range(1, 200), seed =>
+    {
+        StoreRun.PlayPowerFailures(CoordinationRun.Draw((ulong)seed), out var violation, new EarlyReply());
         return violation is not null;
     });
 }

@@ -17,7 +17,7 @@ internal sealed class StoreWriter : IAsyncDisposable
 
     /// <summary>
     /// How long writes may keep failing before the node stops voting. Short failures are tolerated because, on Windows, a virus scanner can briefly prevent the
-    /// replacement of a file.
+    /// replacement of a file. A failed flush is reported at once, because it is a sign of a failing disk.
     /// </summary>
     private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(1);
 
@@ -163,7 +163,7 @@ internal sealed class StoreWriter : IAsyncDisposable
             }
             catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
             {
-                if (!isReported && _scheduler.Time.GetElapsedTime(startedAt) >= FailureTimeout)
+                if (!isReported && (e.InnerException is DiskFlushException || _scheduler.Time.GetElapsedTime(startedAt) >= FailureTimeout))
                 {
                     isReported = true;
                     _onConditionChanged(new StoreCondition(e, IsPermanent: false));

@@ -169,7 +169,7 @@ internal sealed class DirectoryStore : IAcceptorStore
         }
 
         RandomAccess.Write(_log, frame, _logBytes);
-        RandomAccess.FlushToDisk(_log);
+        _directory.Flush(_log);
         _logBytes = end;
         _sequence++;
     }
@@ -178,17 +178,9 @@ internal sealed class DirectoryStore : IAcceptorStore
     {
         _directory.CheckOwner(); // so that another process's checkpoint is not overwritten
         var next = _logNumber + 1;
-        var log = _directory.CreateLog(next);
-        try
-        {
-            _directory.WriteCheckpoint(next, _sequence, RecordFormat.Encode(checkpoint));
-        }
-        catch
-        {
-            log.Dispose();
-            throw;
-        }
-
+        _directory.WriteLog(next, []);
+        _directory.WriteCheckpoint(next, _sequence, RecordFormat.Encode(checkpoint));
+        var log = _directory.OpenLog(next);
         _log.Dispose();
         (_log, _logNumber, _logBytes, _fileBytes) = (log, next, 0, 0);
         _directory.DeleteLogsBefore(next);

@@ -21,7 +21,7 @@ internal sealed class StoreDirectory : IDisposable
 
     public StoreIdentity Identity { get; private set; }
 
-    /// <summary>Whether the file system can make new files durable.</summary>
+    /// <summary>Whether the file system can flush both files and directories.</summary>
     public bool CanFlush { get; private set; } = true;
 
     /// <summary>Opens or creates a directory, and locks it against other processes.</summary>
@@ -36,7 +36,7 @@ internal sealed class StoreDirectory : IDisposable
         FileStream? lockFile = null;
         try
         {
-            Directory.CreateDirectory(path);
+            Create(path);
             lockFile = DirectoryLock.Acquire(path);
             var identity = ReadOrCreateIdentity(path, node, newId);
             var opened = new StoreDirectory(path, lockFile, identity);
@@ -76,8 +76,7 @@ internal sealed class StoreDirectory : IDisposable
     {
         try
         {
-            File.WriteAllBytes(Path.Combine(path, name), []);
-            DirectoryFlush.Flush(path);
+            Replace(path, name, []);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -123,26 +122,13 @@ internal sealed class StoreDirectory : IDisposable
 
     public byte[]? ReadLog(long number) => ReadIfExists(LogPath(number));
 
-    public SafeFileHandle CreateLog(long number)
-    {
-        var log = File.OpenHandle(LogPath(number), FileMode.Create, FileAccess.ReadWrite, FileShare.Read);
-        try
-        {
-            RandomAccess.FlushToDisk(log);
-            Flush();
-            return log;
-        }
-        catch
-        {
-            log.Dispose(); // otherwise, on Windows, the next attempt could not open the file
-            throw;
-        }
-    }
-
     public SafeFileHandle OpenLog(long number) => File.OpenHandle(LogPath(number), FileMode.Open, FileAccess.ReadWrite, FileShare.Read);
 
-    /// <summary>Replaces a log with its intact part, without any incomplete frame that a crash left at the end.</summary>
-    public void RewriteLog(long number, ReadOnlySpan<byte> bytes) => Replace(Path.GetFileName(LogPath(number)), bytes);
+    /// <summary>Flushes an open log.</summary>
+    public void Flush(SafeFileHandle log) => CanFlush &= DiskFlush.FlushFile(log);
+
+    /// <summary>Creates or replaces a log.</summary>
+    public void WriteLog(long number, ReadOnlySpan<byte> bytes) => Replace(Path.GetFileName(LogPath(number)), bytes);
 
     /// <summary>Deletes the logs that a checkpoint replaced. A log that cannot be deleted is harmless.</summary>
     public void DeleteLogsBefore(long number)
@@ -164,6 +150,17 @@ internal sealed class StoreDirectory : IDisposable
     }
 
     public void Dispose() => _lock.Dispose();
+
+    /// <summary>Creates a directory and its missing parents, so that they survive a power failure.</summary>
+    private static void Create(string path)
+    {
+        if (!Directory.Exists(path) && Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(path)) is { } parent)
+        {
+            Create(parent);
+            Directory.CreateDirectory(path);
+            DiskFlush.FlushDirectory(parent);
+        }
+    }
 
     private static StoreIdentity? ReadIdentity(string path)
     {
@@ -234,19 +231,22 @@ internal sealed class StoreDirectory : IDisposable
         Identity = identity;
     }
 
-    private void Replace(string name, ReadOnlySpan<byte> bytes)
+    private void Replace(string name, ReadOnlySpan<byte> bytes) => CanFlush &= Replace(_path, name, bytes);
+
+    /// <summary>Writes the bytes and the name of a file anew, so that nothing depends on an earlier flush that may have failed.</summary>
+    /// <returns>False if the file system cannot flush.</returns>
+    private static bool Replace(string path, string name, ReadOnlySpan<byte> bytes)
     {
-        var file = Path.Combine(_path, name);
+        var file = Path.Combine(path, name);
         var temporary = file + TemporarySuffix;
+        bool canFlush;
         using (var handle = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
         {
             RandomAccess.Write(handle, bytes, 0);
-            RandomAccess.FlushToDisk(handle);
+            canFlush = DiskFlush.FlushFile(handle);
         }
 
         File.Move(temporary, file, overwrite: true);
-        Flush();
+        return DiskFlush.FlushDirectory(path) && canFlush;
     }
-
-    private void Flush() => CanFlush &= DirectoryFlush.Flush(_path);
 }

@@ -75,7 +75,7 @@ internal static partial class AgreementLog
         65,
         LogLevel.Error,
         "This node cannot write to its data directory. It retries, and does not vote on the {Register} until it succeeds. "
-            + "Another node may replace it as a voter. Free disk space or correct the permissions of Table.DataDirectory.")]
+            + "Another node may replace it as a voter. Free disk space, check the disk, or correct the permissions of Table.DataDirectory.")]
     public static partial void StoreFailed(ILogger logger, string register, Exception error);
 
     [LoggerMessage(
@@ -122,8 +122,8 @@ internal static partial class AgreementLog
     [LoggerMessage(
         75,
         LogLevel.Warning,
-        "The file system of {Directory} cannot flush directories. New files may be missing after a power failure, "
-            + "in which case the node reports the loss at its next start. To avoid this risk, set Table.DataDirectory to a local file system.")]
+        "The file system of {Directory} cannot flush files or directories. Recent votes may be missing after a power failure. "
+            + "To avoid this risk, set Table.DataDirectory to a local file system.")]
     public static partial void DirectoryNotFlushed(ILogger logger, string directory);
 
     [LoggerMessage(

@@ -58,6 +58,9 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     /// <summary>The error that stops this node from voting until its process restarts, or null.</summary>
     public Exception? Failure { get; private set; }
 
+    /// <summary>The error that keeps this node from writing to its store at present, or null.</summary>
+    public Exception? StoreError { get; private set; }
+
     public bool IsBusy => _pump.IsBusy;
 
     public void Start()
@@ -242,6 +245,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
 
     private void OnStoreConditionChanged(StoreCondition condition)
     {
+        StoreError = condition.Error;
         if (condition.Error is not { } error)
         {
             AgreementLog.StoreRecovered(_logger);

@@ -15,6 +15,7 @@ internal enum Happening
     Restart,
     StoreLost,
     RecordsLost,
+    TornWrite,
     SlowDisk,
     HungDisk,
     RollingRestart,

@@ -1,9 +1,10 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;
 
 /// <summary>
-/// The store of an acceptor. Records are durable after a flush, which can be slow or hang. A crash loses the last records that were not flushed.
+/// The store of an acceptor. Records are durable after a flush, which can be slow or hang. A crash tears the write in progress, and loses later ones.
 /// Records are stored as bytes, so a restart also tests their format. A store in memory lasts as long as its process.
 /// </summary>
 internal sealed class RegisterDisk(RegisterWorld world, bool isDurable)
@@ -61,7 +62,15 @@ internal sealed class RegisterDisk(RegisterWorld world, bool isDurable)
         _life++;
         _isFlushing = false;
         _waiting.Clear();
-        var kept = _durable + (_records.Count > _durable ? world.Random.Next(_records.Count - _durable) : 0);
+        var kept = _durable;
+        if (_records.Count > _durable)
+        {
+            var write = _records.GetRange(_durable, 1 + world.Random.Next(_records.Count - _durable)).ConvertAll(Read);
+            var fate = TornWrite.Interrupt(write, world.Records, new SeededRandom(world.Setup.Seed + (ulong)world.Now));
+            world.Count(fate == WriteFate.Torn, Happening.TornWrite);
+            kept += fate == WriteFate.Whole ? write.Count : 0;
+        }
+
         if (kept < _records.Count)
         {
             world.Counts.Count(Happening.RecordsLost);

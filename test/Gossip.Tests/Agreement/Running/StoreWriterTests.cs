@@ -54,10 +54,11 @@ public sealed class StoreWriterTests
     [Theory]
     [InlineData(3, 0)]
     [InlineData(9, 2)]
-    public async Task Failed_write_is_retried_and_reported_only_if_it_takes_long(int failures, int told)
+    [InlineData(1, 2, true)]
+    public async Task Failed_write_is_retried_and_reported_if_it_takes_long_or_a_flush_failed(int failures, int told, bool isFlush = false)
     {
         var clock = new TestClock();
-        var store = new GatedStore { Failures = failures };
+        var store = new GatedStore { Failures = failures, Cause = isFlush ? new DiskFlushException(5) : null };
         store.Gate.SetResult();
         List<StoreCondition> conditions = [];
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -128,6 +129,8 @@ public sealed class StoreWriterTests
         /// <summary>How many writes fail before one works.</summary>
         public int Failures { get; init; }
 
+        public Exception? Cause { get; init; }
+
         public bool IsSuperseded { get; private set; }
 
         public bool IsDisposed { get; private set; }
@@ -144,7 +147,7 @@ public sealed class StoreWriterTests
             Asked.TrySetResult();
             if (Appends <= Failures)
             {
-                throw new TableStoreException(TableStoreFailure.Unwritable, "full");
+                throw new TableStoreException(TableStoreFailure.Unwritable, "full", Cause);
             }
 
             await Gate.Task;

@@ -236,6 +236,80 @@ public sealed partial class DirectoryStoreTests : IDisposable
         AssertSame(written, Restore(again));
     }
 
+    [Theory]
+    [InlineData(FailingFsync.InputOutputError)]
+    [InlineData(FailingFsync.NoSpace)]
+    [InlineData(FailingFsync.ReadOnlyFileSystem)]
+    public async Task Failed_fsync_fails_the_write_and_the_retry_uses_new_files(int error)
+    {
+        var written = await WriteAsync(3);
+        await using (var store = DirectoryStore.Open(_path, Node, StoreId, Values))
+        {
+            await using var failed = OpenShared(Log());
+            for (var attempt = 0; attempt < 2; attempt++) // the second attempt writes a checkpoint
+            {
+                AssertFailedFlush(FailingFsync.OnThread(error, () => AppendAsync(store, written).GetAwaiter().GetResult()));
+            }
+
+            await AppendAsync(store, written);
+            failed.SetLength(0); // the disk never got this file
+        }
+
+        await using var again = Open();
+        AssertSame(written, Restore(again));
+    }
+
+    [Fact]
+    public async Task Reopening_after_a_failed_fsync_relies_on_none_of_the_old_files()
+    {
+        var written = await WriteAsync(3);
+        await using (var store = Open())
+        {
+            AssertFailedFlush(FailingFsync.OnThread(FailingFsync.InputOutputError, () => AppendAsync(store, written).GetAwaiter().GetResult()));
+        }
+
+        await using var log = OpenShared(Log());
+        await using var checkpoint = OpenShared(Path.Combine(_path, "checkpoint"));
+        await Open().DisposeAsync(); // it reads the failed write from the page cache, and its acceptor may reveal it
+        log.SetLength(0);
+        checkpoint.SetLength(0);
+
+        await using var again = Open();
+        AssertSame(written, Restore(again));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Store_does_not_open_while_fsync_fails(bool exists)
+    {
+        if (exists)
+        {
+            await WriteAsync(1);
+        }
+
+        AssertFailedFlush(FailingFsync.OnThread(FailingFsync.InputOutputError, () => Open()));
+        await Open().DisposeAsync();
+    }
+
+    [Fact]
+    public async Task File_system_without_fsync_is_used_and_reported_as_unsafe()
+    {
+        DirectoryStore? store = null;
+        Assert.Null(FailingFsync.OnThread(FailingFsync.InvalidArgument, () => store = Open()));
+        Assert.False(store!.IsSafeFromPowerLoss);
+        await store.DisposeAsync();
+    }
+
+    private static void AssertFailedFlush(Exception? thrown)
+    {
+        var error = Assert.IsType<TableStoreException>(thrown);
+        Assert.Equal(TableStoreFailure.Unwritable, error.Failure);
+        Assert.IsType<DiskFlushException>(error.InnerException);
+    }
+
+    private static FileStream OpenShared(string path) => new(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+
     private static Ballot Ballot(int round) => new((ulong)round, new NodeInstance(Node, 1));
 
     private static void AssertSame(Acceptor expected, Acceptor actual)

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement.Storage;
 
-public sealed class DirectoryFlushTests
+public sealed class DiskFlushTests
 {
     private readonly string _path = Path.Combine(Path.GetTempPath(), "gossip-flush-" + Guid.NewGuid().ToString("N"));
 
@@ -12,9 +12,9 @@ public sealed class DirectoryFlushTests
     public void Directory_that_does_not_support_flushing_is_accepted()
     {
         Skipping.Unless(OperatingSystem.IsLinux(), "Only Linux has /proc.");
-        Assert.True(DirectoryFlush.Flush(Path.GetTempPath()));
-        Assert.False(DirectoryFlush.Flush("/proc"));
-        Assert.Throws<IOException>(() => DirectoryFlush.Flush(_path));
+        Assert.True(DiskFlush.FlushDirectory(Path.GetTempPath()));
+        Assert.False(DiskFlush.FlushDirectory("/proc"));
+        Assert.Throws<IOException>(() => DiskFlush.FlushDirectory(_path));
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class DirectoryFlushTests
         File.SetUnixFileMode(_path, UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         try
         {
-            Assert.Equal(Environment.IsPrivilegedProcess, DirectoryFlush.Flush(_path)); // the superuser may read it nevertheless
+            Assert.Equal(Environment.IsPrivilegedProcess, DiskFlush.FlushDirectory(_path)); // the superuser may read it nevertheless
         }
         finally
         {

@@ -1,0 +1,111 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Flushes files and directories by calling the platform. RandomAccess.FlushToDisk cannot be used: on runtime 10.0.12 it returns normally when
+/// fsync fails. .NET has no API for directories.
+/// </summary>
+/// <remarks>
+/// A failed flush must not be repeated. The system may have marked the unwritten pages as clean, so a second flush succeeds without writing them (Rebello et
+/// al. 2020). The caller writes the data again, to a new file.
+/// </remarks>
+internal static partial class DiskFlush
+{
+    private const int ReadOnly = 0;
+
+    /// <summary>F_FULLFSYNC. On macOS, fsync leaves the data in the cache of the drive.</summary>
+    private const int FullSync = 51;
+
+    /// <summary>EINTR.</summary>
+    private const int Interrupted = 4;
+
+    /// <summary>EBADF, with which some systems refuse to flush a directory.</summary>
+    private const int BadDescriptor = 9;
+
+    /// <summary>EACCES and EISDIR. EACCES occurs if this user may create files in a directory but not list them.</summary>
+    private static readonly int[] CannotOpen = [13, 21];
+
+    /// <summary>
+    /// The errors of file systems that cannot flush, as some network and user-space ones. On Windows they are ERROR_INVALID_FUNCTION and ERROR_NOT_SUPPORTED.
+    /// Elsewhere they are EINVAL, ENOSYS and EOPNOTSUPP, whose numbers differ between Linux and the BSDs. The BSDs add ENOTSUP and ENOTTY.
+    /// </summary>
+    private static readonly int[] Unsupported = OperatingSystem.IsWindows() ? [1, 50] : OperatingSystem.IsLinux() ? [22, 38, 95] : [22, 78, 102, 45, 25];
+
+    /// <summary>Flushes a file.</summary>
+    /// <returns>False if the file system cannot flush files.</returns>
+    /// <exception cref="DiskFlushException">The flush failed.</exception>
+    public static bool FlushFile(SafeFileHandle file) => Check(Flush(file));
+
+    /// <summary>
+    /// Flushes a directory, so that newly created or renamed files survive a power failure. Windows does not need it: NTFS journals its directories, and
+    /// flushing a file also makes its directory entry durable.
+    /// </summary>
+    /// <returns>False if the file system cannot flush directories.</returns>
+    /// <exception cref="IOException">The directory cannot be opened, or the flush failed.</exception>
+    public static bool FlushDirectory(string path)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return true;
+        }
+
+        var descriptor = Open(path, ReadOnly);
+        if (descriptor < 0)
+        {
+            var error = Marshal.GetLastPInvokeError();
+            return CannotOpen.Contains(error)
+                ? false
+                : throw new IOException($"The directory '{path}' cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}");
+        }
+
+        using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
+        return Flush(directory) is var result and not BadDescriptor && Check(result);
+    }
+
+    private static bool Check(int error) => error == 0 || (Unsupported.Contains(error) ? false : throw new DiskFlushException(error));
+
+    /// <summary>Returns the platform's error number, or 0.</summary>
+    private static int Flush(SafeFileHandle handle)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return FlushFileBuffers(handle) != 0 ? 0 : Marshal.GetLastPInvokeError();
+        }
+
+        if (OperatingSystem.IsMacOS() && Call(static file => Control(file, FullSync), handle) is var error && !Unsupported.Contains(error))
+        {
+            return error;
+        }
+
+        return Call(Sync, handle);
+    }
+
+    private static int Call(Func<SafeFileHandle, int> flush, SafeFileHandle handle)
+    {
+        int error;
+        do
+        {
+            error = flush(handle) == -1 ? Marshal.GetLastPInvokeError() : 0;
+        }
+        while (error == Interrupted);
+        return error;
+    }
+
+    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Open(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    private static partial int Sync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int Control(SafeFileHandle file, int command);
+
+    [LibraryImport("kernel32", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
+    private static partial int FlushFileBuffers(SafeFileHandle file);
+}
+
+/// <summary>The platform reported that written data did not reach the disk.</summary>
+internal sealed class DiskFlushException(int error) : IOException($"A flush to the disk failed: {Marshal.GetPInvokeErrorMessage(error)}");

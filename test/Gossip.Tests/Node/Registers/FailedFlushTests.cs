@@ -1,0 +1,72 @@
+using Gossip.Hosting;
+using Gossip.Tests.Agreement.Storage;
+using Gossip.Tests.Security;
+using Gossip.Tests.Transport;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Xunit;
+
+namespace Gossip.Tests.Node.Registers;
+
+/// <summary>Tests a node whose fsync really fails.</summary>
+[Slow]
+public sealed class FailedFlushTests
+{
+    private const string DirectoryVariable = "GOSSIP_TEST_DIRECTORY";
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Node_whose_flushes_fail_acknowledges_nothing_and_reports_it()
+    {
+        FailingFsync.SkipIfMissing();
+        var directory = Directory.CreateTempSubdirectory("gossip-flush-");
+        try
+        {
+            var (exitCode, output) = await ChildTest.RunAsync(typeof(FailedFlushTests), nameof(In_a_child_flushes_fail), (DirectoryVariable, directory.FullName));
+            Assert.True(exitCode == 0 && output.Contains("Total: 1", StringComparison.Ordinal), output);
+
+            await using var node = await GossipNode.StartAsync(Options(directory.FullName), cancellationToken: Token);
+            Assert.NotNull((await node.Table.ReadAllAsync(Token)).Find("before"));
+            Assert.NotNull(await node.Store.GetAsync("before", Token));
+            await node.Store.SetAsync("repaired", "value", cancellationToken: Token);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact(Explicit = true)]
+    public async Task In_a_child_flushes_fail()
+    {
+        using var log = new LogLines();
+        var options = Options(Environment.GetEnvironmentVariable(DirectoryVariable)!);
+        await using var node = await GossipNode.StartAsync(options, log, cancellationToken: Token);
+        await node.Store.SetAsync("before", "value", cancellationToken: Token);
+        Assert.True(await node.Table.InsertRowAsync("before", new byte[1], (await node.Table.ReadAllAsync(Token)).Version, cancellationToken: Token));
+        var version = (await node.Table.ReadAllAsync(Token)).Version;
+
+        FailingFsync.InProcess(FailingFsync.InputOutputError);
+        Task[] writes = [node.Table.InsertRowAsync("after", new byte[1], version, cancellationToken: Token), node.Store.SetAsync("after", "value", cancellationToken: Token)];
+
+        await log.FirstAsync("does not vote on the table");
+        await log.FirstAsync("does not vote on the lock store");
+        var health = await new GossipHealthCheck(node).CheckHealthAsync(new HealthCheckContext(), Token);
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Contains("A flush to the disk failed", health.Description, StringComparison.Ordinal);
+
+        await node.StopAsync(new CancellationToken(canceled: true));
+        foreach (var write in writes)
+        {
+            await Assert.ThrowsAnyAsync<GossipException>(write.InTime);
+        }
+    }
+
+    private static GossipOptions Options(string directory) => new()
+    {
+        ClusterName = "flush",
+        NodeId = "one",
+        BindAddress = LocalCluster.AnyPort,
+        Table = new TableOptions { DataDirectory = directory, OperationTimeout = TimeSpan.FromMinutes(1) },
+    };
+}
