@@ -143,7 +143,10 @@ public interface ITableClient
         TableCleanupScope scope = TableCleanupScope.Terminal,
         CancellationToken cancellationToken = default);
 
-    /// <summary>Removes all rows. The version rises by one, unless there were no rows.</summary>
+    /// <summary>
+    /// Removes all rows, also those of Orleans' silos. The version rises by one, unless there were no rows. Rows that are written during the call are removed
+    /// by further commits.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait. The rows may still be removed.</param>
     /// <returns>A task that completes when the table has no rows.</returns>
     /// <exception cref="TableUnavailableException">The outcome was not known in time; see <see cref="TableUnavailableException.MayHaveHappened"/>.</exception>

@@ -42,26 +42,32 @@ internal sealed partial class TableClient
 
     private static StoredRow? FindHiddenRow(RegisterValue value) => ((TableState)value.State).Rows.GetValueOrDefault(TableState.HiddenKey);
 
-    /// <summary>Removes all rows except the hidden one. Without that row, nodes would create a second register for the locks and the key-value store.</summary>
+    /// <summary>
+    /// Removes all rows except the hidden one. Without that row, nodes would create a second register for the locks and the key-value store. The rows are
+    /// named one by one, because <see cref="ClearTable"/> would also remove a hidden row that was added after the read.
+    /// </summary>
     private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
     {
         var start = _time.GetTimestamp();
-        while (true)
+        var hasRemoved = false;
+        try
         {
-            ThrowIfStopped();
-            var value = await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
-            if (FindHiddenRow(value) is null)
+            while (true)
             {
-                return await ChangeAsync(new ClearTable(), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+                ThrowIfStopped();
+                var table = (TableState)(await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false)).State;
+                var rows = table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp));
+                var result = await ChangeAsync(new RemoveRows([.. rows]), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+                hasRemoved |= result.Outcome == TableOutcome.Done;
+                if (result.Version.Stamp <= table.Version.Stamp + (result.Outcome == TableOutcome.Done ? 1 : 0))
+                {
+                    return result; // no other change came in between, so only the hidden row is left
+                }
             }
-
-            var table = (TableState)value.State;
-            var removal = new RemoveRows([.. table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp))]);
-            var result = await ChangeAsync(removal, GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
-            if (result.Version.Stamp <= table.Version.Stamp + (result.Outcome == TableOutcome.Done ? 1 : 0))
-            {
-                return result; // no other change came in between, so only the hidden row is left
-            }
+        }
+        catch (TableUnavailableException e) when (hasRemoved && !e.MayHaveHappened)
+        {
+            throw new TableUnavailableException($"Some rows were removed, but rows that were written meanwhile may remain. {e.Message}", mayHaveHappened: true);
         }
     }
 }

@@ -47,7 +47,7 @@ internal sealed partial class GossipGatewayListProvider(
         try
         {
             var table = await node.Table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-            _cachedGateways = [.. table.Rows.Select(SiloLastSeen.EntryOf).Where(IsGateway).Select(ToUri)];
+            _cachedGateways = [.. table.Rows.Where(SiloRow.IsSilo).Select(SiloLastSeen.EntryOf).Where(IsGateway).Select(ToUri)];
             _isStale = false;
         }
         catch (Exception e) when (e is TableUnavailableException or TableSupersededException or GossipStateException)

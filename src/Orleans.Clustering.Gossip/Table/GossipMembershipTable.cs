@@ -137,7 +137,12 @@ internal sealed partial class GossipMembershipTable(
         }
 
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        await Table.DeleteAllAsync(cancellationToken).ConfigureAwait(false);
+        while (await Table.CleanupDefunctAsync(
+            DateTimeOffset.MaxValue, static row => SiloRow.IsSilo(row) ? DateTimeOffset.MinValue : null, TableCleanupScope.All, cancellationToken)
+            .ConfigureAwait(false))
+        {
+            // Repeat, because rows that changed during the removal are kept. The application's rows stay.
+        }
     }
 
     /// <summary>
@@ -167,7 +172,7 @@ internal sealed partial class GossipMembershipTable(
     private static MembershipTableData ToOrleans(TableSnapshot table, int versionDecrement = 0)
     {
         var rows = new List<Tuple<MembershipEntry, string>>(table.Rows.Length);
-        foreach (var row in table.Rows)
+        foreach (var row in table.Rows.Where(SiloRow.IsSilo))
         {
             rows.Add(Tuple.Create(SiloLastSeen.EntryOf(row), row.Etag));
         }

@@ -20,11 +20,10 @@ internal static class SiloLastSeen
         return entry;
     }
 
-    /// <summary>Gets the time when a dead silo was last seen, or null if the silo is not dead.</summary>
+    /// <summary>Gets the time when a dead silo was last seen, or null if the row is not that of a dead silo.</summary>
     public static DateTimeOffset? GetIfDead(TableRow row)
     {
-        var entry = EntryOf(row);
-        if (entry.Status != SiloStatus.Dead)
+        if (!SiloRow.IsSilo(row) || EntryOf(row) is not { Status: SiloStatus.Dead } entry)
         {
             return null;
         }

@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.RegularExpressions;
+using Gossip;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -6,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// Serializes a silo's membership entry to the bytes of a table row, and back. The round trip is lossless: it preserves the order of suspicions, the
 /// difference between a null list and an empty one, and times to the tick. Times are read back as UTC, which is how Orleans treats them.
 /// </summary>
-internal static class SiloRow
+internal static partial class SiloRow
 {
     private const byte Version = 1;
     private const int NullListCount = -1;
@@ -18,6 +20,13 @@ internal static class SiloRow
 
     /// <summary>Gets the key of a silo's row: its address with its generation, so that a restarted silo has its own row.</summary>
     public static string KeyOf(SiloAddress silo) => silo.ToParsableString();
+
+    /// <summary>
+    /// Whether a row describes a silo. Other rows belong to the application. A silo's key is its address, and its value repeats that key after the number of
+    /// the format. Later formats must keep this, so that their rows are reported as unreadable instead of being overlooked.
+    /// </summary>
+    public static bool IsSilo(TableRow row) =>
+        row.Value.Span is [_, var length, .. var rest] && length <= rest.Length && Ascii.Equals(rest[..length], row.Key) && Address.IsMatch(row.Key);
 
     public static byte[] Write(MembershipEntry entry)
     {
@@ -48,7 +57,7 @@ internal static class SiloRow
     }
 
     /// <summary>Reads a row.</summary>
-    /// <exception cref="InvalidDataException">The row does not contain a silo, or a later version of this library wrote it.</exception>
+    /// <exception cref="InvalidDataException">The row is damaged, or a later version of this library wrote it.</exception>
     public static MembershipEntry Read(ReadOnlyMemory<byte> row)
     {
         try
@@ -79,9 +88,13 @@ internal static class SiloRow
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or ArgumentException or IOException)
         {
-            throw new InvalidDataException("A row of the table does not contain a silo. Check whether another program writes to the table of this cluster.", e);
+            throw new InvalidDataException("A silo's row is damaged. Check whether the application or another program writes to the rows of silos.", e);
         }
     }
+
+    /// <summary>Matches an IP address, a port and a generation. Orleans writes IPv6 addresses without brackets.</summary>
+    [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex Address { get; }
 
     private static List<Tuple<SiloAddress, DateTime>>? ReadSuspicions(BinaryReader reader)
     {

@@ -50,6 +50,38 @@ public sealed class TableClientTests
     }
 
     [Fact]
+    public async Task DeleteAll_keeps_a_hidden_row_that_was_added_after_its_read()
+    {
+        await using var cluster = new MemoryTableCluster();
+        Insert(cluster, "a");
+        cluster.Register.BeforeChange = _ =>
+        {
+            cluster.Register.BeforeChange = static _ => Task.CompletedTask;
+            Insert(cluster, TableState.HiddenKey);
+            return Task.CompletedTask;
+        };
+
+        await cluster.Client.DeleteAllAsync(Token);
+
+        Assert.Equal([TableState.HiddenKey], cluster.Register.Table.Rows.Keys);
+    }
+
+    [Fact]
+    public async Task DeleteAll_that_fails_after_it_removed_rows_may_have_happened()
+    {
+        await using var cluster = new MemoryTableCluster();
+        Insert(cluster, "a");
+        cluster.Register.BeforeChange = _ =>
+        {
+            Insert(cluster, "late");
+            cluster.Register.BeforeRead = () => throw new TableUnavailableException("No majority.", mayHaveHappened: false);
+            return Task.CompletedTask;
+        };
+
+        Assert.True((await Assert.ThrowsAsync<TableUnavailableException>(() => cluster.Client.DeleteAllAsync(Token))).MayHaveHappened);
+    }
+
+    [Fact]
     public async Task Heartbeat_needs_no_call_to_the_register()
     {
         await using var cluster = new MemoryTableCluster();

@@ -10,6 +10,8 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// </summary>
 public sealed class CoordinationRowTests
 {
+    private const string Address = "0.0.0.0:0@0";
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -17,11 +19,11 @@ public sealed class CoordinationRowTests
     {
         var acceptor = new AcceptorId(global::Gossip.NodeId.Parse("11111111111111111111111111111111"), Guid.AllBitsSet);
         var origin = RegisterOrigin.Create(Guid.AllBitsSet, [acceptor]);
-        var row = new global::Gossip.TableRow(TableState.HiddenKey, new StoredRow(CoordinationRow.Write(origin), Stamp: 1, IsTerminal: true));
+        var row = new global::Gossip.TableRow(Address, new StoredRow(CoordinationRow.Write(origin), Stamp: 1, IsTerminal: true));
 
         var entry = SiloLastSeen.EntryOf(row);
         Assert.Equal(SiloStatus.Dead, entry.Status);
-        Assert.Equal("0.0.0.0:0@0", entry.SiloAddress.ToParsableString());
+        Assert.Equal(Address, entry.SiloAddress.ToParsableString());
         Assert.True(SiloLastSeen.GetIfDead(row) > DateTimeOffset.UtcNow.AddYears(1000));
 
         var read = CoordinationRow.Read(row.Value.Span)!;
@@ -31,14 +33,14 @@ public sealed class CoordinationRowTests
         Assert.Null(CoordinationRow.Read(SiloRow.Write(entry)));
     }
 
-    /// <summary>The key of the row is not the hidden one. So silos of this version see the row, as those of version 0.1.0 do.</summary>
+    /// <summary>The key of the row is the address in it. So silos of this version see the row, as those of version 0.1.0 do.</summary>
     [Fact]
     public async Task Silos_work_with_a_coordination_row_in_the_table()
     {
         await using var cluster = await SiloCluster.StartAsync(2);
         var table = cluster.Service<global::Gossip.GossipNode>(cluster.Test.Silos[0]).Table;
         var row = CoordinationRow.Write(RegisterOrigin.Create(Guid.AllBitsSet, []));
-        while (!await table.InsertRowAsync("visible", row, (await table.ReadAllAsync(Token)).Version, isTerminal: true, Token))
+        while (!await table.InsertRowAsync(Address, row, (await table.ReadAllAsync(Token)).Version, isTerminal: true, Token))
         {
             // A silo wrote first.
         }
@@ -46,6 +48,6 @@ public sealed class CoordinationRowTests
         await cluster.Test.StartAdditionalSiloAsync();
         await cluster.AwaitActiveAsync(3);
         await cluster.CallAsync(0, 20);
-        Assert.All(cluster.Test.Silos, silo => Assert.Equal(SiloStatus.Dead, cluster.View(silo)[SiloAddress.FromParsableString("0.0.0.0:0@0")]));
+        Assert.All(cluster.Test.Silos, silo => Assert.Equal(SiloStatus.Dead, cluster.View(silo)[SiloAddress.FromParsableString(Address)]));
     }
 }
