@@ -237,9 +237,10 @@ public sealed class TableBadInputTests : IDisposable
     [Fact]
     public async Task Calls_before_bootstrap_time_out_and_name_the_missing_nodes()
     {
+        using var absent = new ClosedPort();
         await using var node = await StartAsync(options =>
         {
-            options.Seeds.Add("127.0.0.1:9");
+            options.Seeds.Add(absent.Address);
             options.Table = new TableOptions { OperationTimeout = ShortTimeout };
         });
         var errors = new[]
@@ -251,7 +252,7 @@ public sealed class TableBadInputTests : IDisposable
         Assert.All(errors, error =>
         {
             Assert.False(error.MayHaveHappened);
-            Assert.Contains("127.0.0.1:9", error.Message, StringComparison.Ordinal);
+            Assert.Contains(absent.Address, error.Message, StringComparison.Ordinal);
         });
     }
 
