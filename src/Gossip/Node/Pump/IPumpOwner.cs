@@ -56,7 +56,7 @@ internal interface IPumpOwner
     /// <summary>Reports why a frame could not be sent. Called on the pump, just before the engine fails the pending joins through that peer.</summary>
     void OnUndeliverable(in NodeEndpoint peer, Exception? error)
     {
-        // Optional: it only explains the outcome of joins.
+        // Optional: the membership engine does not depend on it.
     }
 
     /// <summary>Handles a failed TLS connection. <paramref name="dialled"/> is the default value if the other side dialled. Not called on the pump.</summary>

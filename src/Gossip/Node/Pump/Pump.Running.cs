@@ -82,12 +82,9 @@ internal sealed partial class Pump
 
                 Links.Bind(item, _engine.Table);
                 break;
-            case PumpItemKind.Undeliverable:
+            case PumpItemKind.Undeliverable or PumpItemKind.Refused:
                 _owner.OnUndeliverable(item.Endpoint, item.Error); // first, because the engine would fail the joins without giving the reason
-                _engine.OnUndeliverable(now, item.Endpoint, refused: false);
-                break;
-            case PumpItemKind.Refused:
-                _engine.OnUndeliverable(now, item.Endpoint, refused: true);
+                _engine.OnUndeliverable(now, item.Endpoint, refused: item.Kind == PumpItemKind.Refused);
                 break;
             case PumpItemKind.Disconnected:
                 _engine.OnDisconnected(now, item.Endpoint);
