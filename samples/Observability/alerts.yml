@@ -20,6 +20,11 @@ groups:
         for: 1m
         annotations:
           summary: The {{ $labels.gossip_register }} register has no majority. GetTableStatusAsync names the missing nodes.
+      - alert: GossipVoterMissing
+        expr: max by (gossip_register) (gossip_table_voters_missing) > 0
+        for: 5m
+        annotations:
+          summary: The {{ $labels.gossip_register }} register has fewer serving voters than seats. Repair the node, add another one, or remove the voter.
       - alert: GossipMessagesFail
         expr: sum(rate(messaging_client_operation_duration_seconds_count{error_type!=""}[5m])) / sum(rate(messaging_client_operation_duration_seconds_count[5m])) > 0.5
         for: 5m

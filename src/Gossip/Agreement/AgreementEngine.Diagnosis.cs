@@ -38,11 +38,18 @@ internal sealed partial class AgreementEngine
             $"{configuration.Majority} of {configuration.Acceptors.Length} voters must answer "
             + $"({string.Join(", ", configuration.Acceptors.Select(AddressOf))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
-            + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount >= configuration.Majority
-                ? ""
-                : " Start the missing voters again. "
-                    + $"If they are lost for good, recover the {_setup.Name} on a node that votes ({nameof(GossipNode)}.{_setup.RecoveryPropertyName}).");
+            + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount < configuration.Majority
+                ? " Start the missing voters again. "
+                    + $"If they are lost for good, recover the {_setup.Name} on a node that votes ({nameof(GossipNode)}.{_setup.RecoveryPropertyName})."
+                : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableAcceptorState.Missing)
+                ? " Start the missing voter again, or add a node that replaces it. "
+                    + $"To continue without it, remove it ({nameof(GossipNode)}.{nameof(GossipNode.RemoveVoterAsync)})."
+                : "");
     }
+
+    /// <summary>Describes why this node keeps no current copy for the only voter, although it should. Empty if there is no such problem.</summary>
+    public string DescribeStandbyTrouble() =>
+        IsStandby && HasStoreFailed ? $"This node cannot keep the second copy of the {_setup.Name}: {_storeTrouble}." : "";
 
     /// <summary>Gets the state of a voter as this node sees it, and a description of its problem, if any.</summary>
     public (TableAcceptorState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now)

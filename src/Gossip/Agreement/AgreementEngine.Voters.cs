@@ -9,6 +9,38 @@ internal sealed partial class AgreementEngine
     private Configuration? _recordedConfiguration;
     private long _takeoverRequestedAt = long.MinValue;
 
+    /// <summary>Whether this node should keep a copy of the register, because another node is its only voter.</summary>
+    public bool IsStandby => _setup.OffersVote && _client.Register.Epoch > 0 && Configuration is { Acceptors: [var voter] } && voter.Node != _setup.Self.Id;
+
+    /// <summary>Asks the voters to remove a node, even if there is no replacement. Returns false if the node is not a voter.</summary>
+    public bool RequestRemoval(NodeId node)
+    {
+        var voters = Configuration?.Acceptors ?? [];
+        foreach (var removed in voters.Where(voter => voter.Node == node))
+        {
+            // The coordinator need not be a voter. The voters therefore pass the request on to it.
+            _outbox.Requests.AddRange(voters.Where(voter => voter != removed)
+                .Select(voter => (voter.Node, (AcceptorRequest)new RemoveVoter(removed) { Register = _client.Register, To = voter })));
+        }
+
+        return Configuration?.HasVoterOn(node) == true;
+    }
+
+    private void OnRemoveVoter(long now, RemoveVoter removal)
+    {
+        if (removal.Register != _client.Register || Configuration?.Contains(removal.Voter) != true)
+        {
+            return;
+        }
+
+        _voterSelection.Departures.Remove(removal.Voter.Node, now);
+        _nextCheck = Math.Min(_nextCheck, now);
+        if (IsVoter && _proposer.Leader.Id is { IsNone: false } leader && !Configuration.HasVoterOn(leader))
+        {
+            _outbox.Requests.Add((leader, removal));
+        }
+    }
+
     /// <summary>Follows the epoch that this node's own acceptor has recorded.</summary>
     private void FollowAcceptor(long now)
     {
@@ -181,7 +213,10 @@ internal sealed partial class AgreementEngine
     {
         foreach (var voter in configuration.Acceptors)
         {
-            if (_proposer.IsLeading && _proposer.Responses.IsSilent(voter, now, _setup.VoterTiming.SilenceTimeout / 2))
+            var isInDoubt = _peers.GetValueOrDefault(voter.Node) is { IsPresent: false } absent
+                ? _voterSelection.Departures.NeedsProof(absent)
+                : _proposer.IsLeading && _proposer.Responses.IsSilent(voter, now, _setup.VoterTiming.SilenceTimeout / 2);
+            if (isInDoubt)
             {
                 _proposer.Probe(now, voter);
             }
@@ -311,6 +346,8 @@ internal sealed partial class AgreementEngine
         _clientOutbox.Clear();
         RecordCurrentCopy(now);
         RecordRegister();
+        var mayCopy = IsStandby && _voterSelection.OffersVote && !HasLeftRegister && _recovery is null && IsPresent(Configuration!.Acceptors[0].Node);
+        _standby.Update(now, mayCopy ? (_client.Register, Configuration!.Acceptors[0]) : null);
         CheckShutdown(now);
         if (NeedsPeriodicCheck)
         {

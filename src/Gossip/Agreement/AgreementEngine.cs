@@ -25,6 +25,7 @@ internal sealed partial class AgreementEngine
     private readonly RegisterClient _client;
     private readonly Bootstrap _bootstrap;
     private readonly VoterSelection _voterSelection;
+    private readonly Standby _standby;
     private readonly StoreObserver _storeObserver = new();
     private readonly TurnQueue _turnQueue;
     private readonly PendingTurns _pendingTurns;
@@ -49,6 +50,7 @@ internal sealed partial class AgreementEngine
         _client = new RegisterClient(setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _clientOutbox);
         _bootstrap = new Bootstrap(setup, setup.BootstrapTiming);
         _voterSelection = new VoterSelection(setup);
+        _standby = new Standby(setup, acceptor, outbox);
         _lossMonitor = new QuorumLossMonitor(setup.SuccessionTiming);
         _turnQueue = new TurnQueue(outbox);
         _pendingTurns = new PendingTurns(setup.Self, outbox);
@@ -92,15 +94,17 @@ internal sealed partial class AgreementEngine
             var configuration = IsVoter || _lossMonitor.IsSuspected ? Configuration : null;
             var bootstrapList = ActiveBootstrap.OwnIndex >= 0 ? ActiveBootstrap.List!.Id : Guid.Empty;
             var offersVote = _voterSelection.OffersVote && !(HasLeftRegister && !_lossMonitor.IsFinal);
+            var hasFailed = !offersVote && !_voterSelection.HasWithdrawn;
             var lostStoreEpoch = HasLostVoterStore ? Configuration!.Epoch : 0;
             var isUnchanged = _notice is { } reported && reported.Lineage == Lineage && ReferenceEquals(reported.Configuration, configuration)
                 && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
-                && reported.StoreObservations == _storeObserver.Observations;
+                && reported.HasFailed == hasFailed && reported.StoreObservations == _storeObserver.Observations;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
                 Store = _setup.Acceptor.Store,
                 IsDurable = _setup.IsDurable,
                 OffersVote = offersVote,
+                HasFailed = hasFailed,
                 IsObserver = !_setup.OffersVote,
                 Zone = _setup.Zone,
                 BootstrapList = bootstrapList,
@@ -118,8 +122,9 @@ internal sealed partial class AgreementEngine
         }
     }
 
-    public long NextDeadline =>
-        Math.Min(Math.Min(Math.Min(_proposer.NextDeadline, _client.NextDeadline), _nextCheck), Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline));
+    public long NextDeadline => Math.Min(
+        Math.Min(Math.Min(_proposer.NextDeadline, _client.NextDeadline), Math.Min(_nextCheck, _standby.NextDeadline)),
+        Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline));
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)
@@ -134,13 +139,24 @@ internal sealed partial class AgreementEngine
     /// <summary>Handles an updated view of the other members.</summary>
     public void OnPeers(long now, IEnumerable<AgreementPeer> peers)
     {
+        List<AgreementPeer> view = [.. peers];
+        foreach (var peer in view)
+        {
+            // Requests that a node missed while it was away must not make it look silent when it returns.
+            if (peer is { IsPresent: true, Notice: { } notice } && _peers.GetValueOrDefault(peer.Id) is not { IsPresent: true, Notice: not null })
+            {
+                _proposer.Responses.OnReply(new AcceptorId(peer.Id, notice.Store));
+            }
+        }
+
         _peers.Clear();
-        foreach (var peer in peers)
+        foreach (var peer in view)
         {
             _peers[peer.Id] = peer;
             _maxHeight = Math.Max(_maxHeight, peer.Height);
         }
 
+        _voterSelection.Departures.OnPeers(_peers);
         CheckStores(now);
         foreach (var peer in _peers.Values.OrderByDescending(static peer => peer.IsPresent)) // absent members come last: their register may be gone
         {
@@ -168,6 +184,12 @@ internal sealed partial class AgreementEngine
         {
             OnCopyRequest(now, from, copyRequest);
             ProcessOutput(now);
+            return;
+        }
+
+        if (request is RemoveVoter removal)
+        {
+            OnRemoveVoter(now, removal);
             return;
         }
 
@@ -222,6 +244,10 @@ internal sealed partial class AgreementEngine
         {
             OnRegisterCopy(now, copy);
         }
+        else if (reply.Tag == Standby.Tag)
+        {
+            _standby.OnReply(now, reply);
+        }
         else if (ClientReads.IsForRead(reply))
         {
             _client.OnReply(now, reply);
@@ -262,6 +288,9 @@ internal sealed partial class AgreementEngine
         ReplaceCoordinator(now, node);
         ProcessOutput(now);
     }
+
+    /// <summary>Handles a host that reported that no process listens at an address.</summary>
+    public void OnRefused(NodeEndpoint address) => _voterSelection.Departures.OnRefused(address, _peers.Values);
 
     /// <summary>Asks the first voter that is present for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
     /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>

@@ -26,6 +26,7 @@ internal sealed record AgreementNotice
     private const int StoreObservationField = 14;
     private const int LostStoreEpochField = 15;
     private const int InferredField = 16;
+    private const int FailedField = 17;
     private const int MaxZoneBytes = 256;
     private const int SizeHint = 512;
 
@@ -37,6 +38,9 @@ internal sealed record AgreementNotice
 
     /// <summary>Whether the node is willing to become or remain a voter. False if the node only reads and writes, is leaving, or has a failed disk.</summary>
     public bool OffersVote { get; init; }
+
+    /// <summary>Whether a failure is the only reason why the node offers no vote. Such a voter keeps its seat until there is a replacement.</summary>
+    public bool HasFailed { get; init; }
 
     /// <summary>
     /// Whether the node is an observer, which never votes. If only observers report a register, that register may be gone. Their reports therefore delay a
@@ -89,7 +93,7 @@ internal sealed record AgreementNotice
     public static AgreementNotice? Read(ReadOnlySpan<byte> bytes)
     {
         Guid store = default, bootstrapList = default, inferred = default;
-        bool durable = false, offers = false, observer = false;
+        bool durable = false, offers = false, observer = false, failed = false;
         var zone = "";
         int index = 0, expect = 0, expectOf = 0;
         ulong openCount = 0, generation = 0, lostStoreEpoch = 0;
@@ -110,6 +114,9 @@ internal sealed record AgreementNotice
                     break;
                 case OffersVoteField:
                     reader.Read(ref offers);
+                    break;
+                case FailedField:
+                    reader.Read(ref failed);
                     break;
                 case ObserverField:
                     reader.Read(ref observer);
@@ -159,6 +166,7 @@ internal sealed record AgreementNotice
             Store = store,
             IsDurable = durable,
             OffersVote = offers,
+            HasFailed = failed,
             IsObserver = observer,
             Zone = zone,
             BootstrapList = bootstrapList,
@@ -212,5 +220,7 @@ internal sealed record AgreementNotice
         {
             AgreementFields.Write(ref writer, InferredField, notice.InferredBootstrapList);
         }
+
+        writer.Flag(FailedField, notice.HasFailed);
     }
 }

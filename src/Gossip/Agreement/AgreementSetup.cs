@@ -36,6 +36,12 @@ internal sealed record AgreementSetup
     /// <summary>An existing register to join. Null if the cluster must create the register, or if the store already knows it.</summary>
     public RegisterOrigin? Origin { get; init; }
 
+    /// <summary>
+    /// Gets the voters of another register, whose nodes should vote in this one too. The lock store follows the table in this way, so that the same failures
+    /// stop both. Null if the register chooses its voters alone.
+    /// </summary>
+    public Func<Configuration?>? PreferredVoters { get; init; }
+
     /// <summary>Whether the store outlives the process.</summary>
     public bool IsDurable { get; init; }
 

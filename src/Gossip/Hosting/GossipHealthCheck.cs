@@ -48,14 +48,13 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             data["tableAcceptors"] = table.Acceptors.Length;
             data["tableAcceptorsServing"] = table.Acceptors.Count(acceptor => acceptor.State == TableAcceptorState.Serving);
             data["tableSeat"] = table.IsVoter;
-            if (await CheckQuorumAsync("The table", table).ConfigureAwait(false) is { } tableResult)
-            {
-                return tableResult;
-            }
+            var tableResult = await CheckQuorumAsync("The table", table).ConfigureAwait(false);
+            var lockStoreResult = table.Coordination is { } locks ? await CheckQuorumAsync("The lock store", locks).ConfigureAwait(false) : null;
 
-            if (table.Coordination is { } locks && await CheckQuorumAsync("The lock store", locks).ConfigureAwait(false) is { } lockStoreResult)
+            // A missing voter of the table must not hide that the lock store has no majority.
+            if ((table is { HasQuorum: true, Coordination.HasQuorum: false } ? lockStoreResult : tableResult ?? lockStoreResult) is { } result)
             {
-                return lockStoreResult;
+                return result;
             }
         }
 
@@ -75,7 +74,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
                 && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false)
                 ? HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data)
             : !status.HasQuorum ? context.Failed($"{subject} has no quorum. {status.Diagnosis}", data: data)
-            : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded($"{subject} is missing a voter. {status.Diagnosis}", data: data)
+            : status.MissingVoters > 0 ? HealthCheckResult.Degraded($"{subject} is missing a voter. {status.Diagnosis}", data: data)
+            : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded(status.Diagnosis, data: data)
             : null;
     }
 }

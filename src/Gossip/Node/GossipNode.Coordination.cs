@@ -31,14 +31,23 @@ public sealed partial class GossipNode : ICoordinationNode
     /// </summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table, or does not take part in the lock store.</exception>
-    public TableRecovery CoordinationRecovery => new(
-        Runtime.Coordination is not { } coordination ? throw CreateNoTableException() : coordination.Host?.Agreement
-        ?? throw new InvalidOperationException(
-            "This node takes no part in the lock store, so it has nothing to recover. Call this on a node that has used Locks or Store."));
+    public TableRecovery CoordinationRecovery
+    {
+        get
+        {
+            var coordination = Runtime.Coordination ?? throw CreateNoTableException();
+            return coordination.TakesPart
+                ? new(async token => (await coordination.FindHostAsync(token).ConfigureAwait(false) ?? throw CreateNoPartException()).Agreement)
+                : throw CreateNoPartException();
+
+            static InvalidOperationException CreateNoPartException() =>
+                new("This node takes no part in the lock store, so it has nothing to recover. Call this on a node that has used Locks or Store.");
+        }
+    }
 
     /// <summary>
-    /// Gets the status of the voters for <see cref="Locks"/> and <see cref="Store"/> as this node knows it, without contacting other nodes. The table has
-    /// its own voters; see <see cref="GetTableStatusAsync"/>.
+    /// Gets the status of the voters for <see cref="Locks"/> and <see cref="Store"/> as this node knows it, without contacting other nodes. They are the nodes
+    /// that vote on the table, but their votes are separate; see <see cref="GetTableStatusAsync"/>.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The status. Null if no node has used the locks or the store yet, or if this node cannot vote and has not used them itself.</returns>

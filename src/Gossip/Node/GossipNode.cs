@@ -96,6 +96,29 @@ public sealed partial class GossipNode : IAsyncDisposable, IDisposable
         return status with { Coordination = await GetCoordinationStatusAsync(cancellationToken).ConfigureAwait(false) };
     }
 
+    /// <summary>
+    /// Removes a failed node from the voters of the table and of the lock store. Without this call, a failed voter keeps its seat until it returns or another
+    /// node can replace it.
+    /// </summary>
+    /// <remarks>
+    /// If no node can replace the voter, five voters become three, and three become one. The call needs a majority of the current voters, and loses no data. A
+    /// removed node that returns may become a voter again.
+    /// </remarks>
+    /// <param name="node">The node; see <see cref="TableStatus.Acceptors"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The node may still be removed in the next few seconds.</param>
+    /// <returns>True if the node was removed, and false if it was not a voter.</returns>
+    /// <exception cref="TableUnavailableException">The table has no majority, or its voters did not change in time.</exception>
+    /// <exception cref="CoordinationUnavailableException">The lock store has no majority, or its voters did not change in time.</exception>
+    /// <exception cref="GossipStateException">This node is not running.</exception>
+    /// <exception cref="InvalidOperationException">The voter is serving, or this node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    public async Task<bool> RemoveVoterAsync(NodeId node, CancellationToken cancellationToken = default)
+    {
+        var runtime = GetRunningRuntime(nameof(RemoveVoterAsync));
+        var table = runtime.Table ?? throw CreateNoTableException();
+        return await VoterRemoval.RunAsync(node, table.Agreement, runtime.Coordination!, _options.Table!.OperationTimeout, _time, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
     /// <summary>Gets the methods that recover the table after it has lost a majority of its voters, and that detect such a recovery.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Transport;
@@ -60,7 +61,12 @@ internal sealed partial class NodeRuntime
 
     public void OnUndeliverable(in NodeEndpoint peer, Exception? error)
     {
-        if (error is TlsRefusedException refused)
+        if (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        {
+            Table?.Agreement.OnRefused(peer);
+            Coordination?.Host?.Agreement.OnRefused(peer);
+        }
+        else if (error is TlsRefusedException refused)
         {
             Joiner.OnTlsRefused(peer, refused);
         }

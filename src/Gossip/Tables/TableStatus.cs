@@ -46,7 +46,7 @@ public sealed record TableStatus
     public required string Diagnosis { get; init; }
 
     /// <summary>
-    /// The status of the locks and the key-value store, whose voters are separate from those of the table. Null while this node takes no part in the locks or
+    /// The status of the locks and the key-value store, on which the table's voters vote separately. Null while this node takes no part in the locks or
     /// the store; see <see cref="GossipNode.GetCoordinationStatusAsync"/>.
     /// </summary>
     public TableStatus? Coordination { get; init; }
@@ -58,6 +58,9 @@ public sealed record TableStatus
     /// <summary>Whether this node is the coordinator; see <see cref="IsCoordinator"/>.</summary>
     [Obsolete("Use IsCoordinator.")]
     public bool IsInCharge { get => IsCoordinator; init => IsCoordinator = value; }
+
+    /// <summary>The number of seats whose voters are not serving.</summary>
+    internal int MissingVoters => Acceptors.Count(static acceptor => acceptor.State != TableAcceptorState.Serving);
 
     /// <summary>Whether the table is only waiting for nodes to start, that is, for nodes that this node has never seen.</summary>
     internal bool IsWaitingForNodes { get; init; }

@@ -6,6 +6,9 @@ namespace Gossip.Simulation.Registers;
 /// <summary>Runs many seeds, and summarises the results.</summary>
 internal sealed class RegisterCampaign
 {
+    /// <summary>The interval of the seeds whose faults all pass.</summary>
+    private const int PassingEvery = 8;
+
     private readonly Lock _lock = new();
 
     public RegisterCounts Counts { get; } = new();
@@ -25,7 +28,8 @@ internal sealed class RegisterCampaign
         Parallel.For(0, seeds, new ParallelOptions { MaxDegreeOfParallelism = jobs }, i =>
         {
             var seed = firstSeed + (ulong)i;
-            var result = plant is null ? RegisterRun.Play(RegisterRun.Draw(seed)) : RegisterRun.Play(RegisterRun.DrawPlain(seed), Plant.All[plant]());
+            var bug = plant is null ? null : Plant.All[plant]();
+            var result = RegisterRun.Play(bug?.Draw(seed) ?? (seed % PassingEvery == 0 ? RegisterRun.DrawPassingFaults(seed) : RegisterRun.Draw(seed)), bug);
             lock (campaign._lock)
             {
                 campaign.Seeds++;

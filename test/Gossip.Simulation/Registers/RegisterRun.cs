@@ -63,6 +63,10 @@ internal static class RegisterRun
     /// <summary>Draws a world with exact clocks, in which all nodes start at once, and each fault affects one node or link.</summary>
     public static RegisterSetup DrawPlain(ulong seed) => DrawPlain(new SeededRandom(~seed), seed);
 
+    /// <summary>Draws a world of three nodes with durable stores, whose faults are long, and all pass.</summary>
+    public static RegisterSetup DrawPassingFaults(ulong seed) =>
+        DrawPlain(seed) with { Nodes = AnyMajority.Nodes, DurableEvery = 1, HasOnlyPassingFaults = true };
+
     private static RegisterSetup Widen(RegisterSetup plain, SeededRandom random)
     {
         var opening = Openings[random.Next(Openings.Length)];
@@ -118,10 +122,20 @@ internal static class RegisterRun
             DifferingLists.Watch(world);
         }
 
+        if (world.Setup.HasOnlyPassingFaults)
+        {
+            AnyMajority.AwaitVoters(world, Bound);
+        }
+
         var script = new FaultScript(world);
         script.Begin();
         world.Run(world.Setup.Chaos);
         script.End();
+        if (world.Setup.HasOnlyPassingFaults)
+        {
+            AnyMajority.Check(world, Bound);
+        }
+
         Settle(world);
         if (world.Setup.Disaster != Disaster.None)
         {

@@ -18,7 +18,7 @@ public sealed class AgreementGoldenTests
     [Fact]
     public void Acceptor_messages_keep_their_encoding()
     {
-        Assert.Equal("caecaec98e74 1124c0eca179 cb1b28e44d7b 2e287bdd8572 030ba6bf6d90 e6ab00d9cee3 6f6f595f15d7", string.Join(' ', AgreementFormatTests.AllRequests().Select(AgreementFormat.Encode).Select(Short)));
+        Assert.Equal("caecaec98e74 1124c0eca179 cb1b28e44d7b 2e287bdd8572 030ba6bf6d90 e6ab00d9cee3 6f6f595f15d7 c95707d111da", string.Join(' ', AgreementFormatTests.AllRequests().Select(AgreementFormat.Encode).Select(Short)));
         Assert.Equal("560fa8c85344 c93c9c65737d 4bc053efb419 a291c2e048af 5bf69c2103f0 13ae93bf75f7 da343588a102 e110a6bdaa0b 245719912385 78f23cab373f 0f212f467ee1 ca751ad3505d d4ad14cf60b9", string.Join(' ', AgreementFormatTests.AllReplies().Select(AgreementFormat.Encode).Select(Short)));
     }
 

@@ -18,6 +18,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
     private readonly IRegisterFormat _format = format ?? TableFormat.Instance;
     private readonly PriorityQueue<Action, (long At, long Order)> _mail = new();
     private readonly HashSet<(int, int)> _cuts = [];
+    private readonly HashSet<(int, int)> _cutLinks = [];
     private long _order;
     private long _ticket;
 
@@ -96,7 +97,21 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
         }
     }
 
-    public void Heal() => _cuts.Clear();
+    /// <summary>Cuts the link between two nodes. Gossip still passes through the others, so both are considered alive.</summary>
+    public void CutLink(int one, int other) => _cutLinks.UnionWith([(one, other), (other, one)]);
+
+    /// <summary>Ends a process on a host that keeps running, and refuses connections from then on.</summary>
+    public void Kill(int node)
+    {
+        Stop(node);
+        Members[node].RefusesConnections = true;
+    }
+
+    public void Heal()
+    {
+        _cuts.Clear();
+        _cutLinks.Clear();
+    }
 
     /// <summary>Lets a node that just started find the others only after some time, as when all start at once and look for each other.</summary>
     public void Meet(int node, double afterSeconds) => Members[node].MeetsAt = Now + TimeSpan.FromSeconds(afterSeconds).Ticks;
@@ -268,7 +283,11 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
             () =>
             {
                 var there = Members[target.Node];
-                if (there.IsRunning && from.Life == life && !_cuts.Contains((from.Node, there.Node)) && HaveMet(from, there))
+                if (there.RefusesConnections)
+                {
+                    from.Engine.OnRefused(there.Setup.Address);
+                }
+                else if (there.IsRunning && from.Life == life && !_cuts.Contains((from.Node, there.Node)) && !_cutLinks.Contains((from.Node, there.Node)) && HaveMet(from, there))
                 {
                     deliver(there);
                     CarryOut(there);
@@ -351,6 +370,9 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
 
         /// <summary>The time at which it and the other nodes find each other.</summary>
         public long MeetsAt { get; set; }
+
+        /// <summary>Whether its host, or a firewall before it, reports that no process listens.</summary>
+        public bool RefusesConnections { get; set; }
 
         /// <summary>Its store does not answer.</summary>
         public bool HasHungDisk { get; set; }

@@ -32,6 +32,22 @@ public sealed class RegisterSimulationTests
         }
     }
 
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public void Any_two_of_three_nodes_write_after_faults_that_pass()
+    {
+        for (var seed = 1; seed <= LongAttribute.Size(sample: 2, whole: 30); seed++)
+        {
+            AssertKept(RegisterRun.Play(RegisterRun.DrawPassingFaults((ulong)seed)));
+        }
+    }
+
+    [Fact]
+    [Long(IsPatient = true)]
+    public void Failure_that_counts_as_a_departure_leaves_two_nodes_unable_to_write() => Assert.Contains(
+        Enumerable.Range(1, SeedsForABug).Select(seed => RegisterRun.Play(RegisterRun.DrawPassingFaults((ulong)seed), new FailureAsDeparture()).Violation),
+        violation => violation is { Rule: AnyMajority.Rule } && violation.Message.Contains("cannot write", StringComparison.Ordinal));
+
     /// <summary>Three, five and seven nodes, and enough nodes for five voters; each kind of bootstrap; and wrong clocks with and without a version floor.</summary>
     [Fact]
     public void Simulation_seeds_cover_every_kind_of_setup()

@@ -41,6 +41,19 @@ public sealed class ScalingTests
         Assert.Equal([Acceptor(3).Node, Acceptor(4).Node, Acceptor(5).Node], Voters(4));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Stopping_voter_is_replaced_within_two_seconds(bool isDurable)
+    {
+        Start(isDurable, 0, 1, 2);
+
+        Leave(2, 1);
+
+        Assert.All(_cluster.Shutdowns, shutdown => Assert.InRange(shutdown.Seconds, 0, 2));
+        Assert.Equal([Acceptor(0).Node], Voters(0));
+    }
+
     [Fact]
     public void Rolling_restart_with_data_directories_keeps_the_same_voters()
     {

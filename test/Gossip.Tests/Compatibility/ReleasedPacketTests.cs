@@ -57,7 +57,7 @@ public sealed class ReleasedPacketTests
     public void Released_acceptor_messages_and_records_read_like_current_ones()
     {
         var format = new AgreementFormat(Values);
-        Compare(AgreementFormatTests.AllRequests().Select(AgreementFormat.Encode), "AllRequests", bytes => format.TryRead(bytes, out AcceptorRequest request) ? AgreementFormat.Encode(request) : []);
+        Compare(AgreementFormatTests.AllRequests().Where(request => request is not RemoveVoter).Select(AgreementFormat.Encode), "AllRequests", bytes => format.TryRead(bytes, out AcceptorRequest request) ? AgreementFormat.Encode(request) : []);
         Compare(AgreementFormatTests.AllReplies().Select(AgreementFormat.Encode), "AllReplies", bytes => format.TryRead(bytes, out AcceptorReply reply) ? AgreementFormat.Encode(reply) : []);
         Compare(AgreementFormatTests.AllRecords().Select(RecordFormat.Encode), "AllRecords", bytes => new RecordFormat(Values).TryRead(bytes, out var record) ? RecordFormat.Encode(record) : []);
     }

@@ -125,6 +125,20 @@ internal sealed class Acceptor(AcceptorId self)
         return hasValue || isRecorded ? null : Record(new LeaveRecord(lineage, configuration));
     }
 
+    /// <summary>Stores a chosen value of an epoch in which this acceptor does not vote. See <see cref="Standby"/>.</summary>
+    /// <returns>The record to make durable. Null if the delta does not lead to a later value of that epoch.</returns>
+    public AcceptorRecord? Copy(RegisterId register, Ballot ballot, ValueDelta delta)
+    {
+        if (delta.ApplyTo(Value) is not { } value || value.GetRegisterId(default) != register || value.Configuration.Contains(Self) || !IsSameOrLater(value))
+        {
+            return null;
+        }
+
+        return Register != register ? Record(new InstallRecord(ballot, value))
+            : value.Position.Revision > Value!.Position.Revision ? Record(new AcceptRecord(ballot, ballot, delta) { Value = value })
+            : null;
+    }
+
     /// <summary>Handles a request.</summary>
     /// <returns>The record to make durable before the reply is sent, or null when nothing changed.</returns>
     public AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)

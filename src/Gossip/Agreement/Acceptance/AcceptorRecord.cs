@@ -9,7 +9,7 @@ internal abstract record AcceptorRecord;
 /// <summary>The acceptor promised to reject all lower ballots.</summary>
 internal sealed record PromiseRecord(Ballot Ballot) : AcceptorRecord;
 
-/// <summary>The acceptor accepted a value, and promised the next ballot of its proposer.</summary>
+/// <summary>The acceptor accepted a value, and promised the next ballot of its proposer. A standby records its copies in the same way.</summary>
 internal sealed record AcceptRecord(Ballot Ballot, Ballot NextBallot, ValueDelta Delta) : AcceptorRecord
 {
     /// <summary>The accepted value, if it was already computed from the delta.</summary>

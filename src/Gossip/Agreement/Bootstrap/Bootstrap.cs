@@ -142,7 +142,7 @@ internal sealed class Bootstrap
             return BootstrapStep.Wait;
         }
 
-        voters = VoterPolicy.Decide(Configuration.Of(0, []), new Dictionary<AcceptorId, VoterState>(), Candidates(peers)) ?? [_setup.Acceptor];
+        voters = VoterPolicy.ChooseFirst(Candidates(peers)) ?? [_setup.Acceptor];
         return BootstrapStep.Create;
     }
 

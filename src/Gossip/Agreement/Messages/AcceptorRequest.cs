@@ -50,6 +50,13 @@ internal sealed record Stage(Ballot Chosen, RegisterValue Value) : AcceptorReque
 /// <param name="Value">The value.</param>
 internal sealed record Install(Ballot Accepted, RegisterValue Value) : AcceptorRequest;
 
+/// <summary>
+/// Tells a voter that an operator has given up another voter, which then loses its seat even without a replacement. There is no reply: the sender waits for
+/// the next epoch.
+/// </summary>
+/// <param name="Voter">The voter to remove.</param>
+internal sealed record RemoveVoter(AcceptorId Voter) : AcceptorRequest;
+
 /// <summary>A register value in transit: either the batches of changes that produce it from an earlier value, or the whole value.</summary>
 /// <param name="Base">The position of the earlier value that the batches apply to.</param>
 /// <param name="Batches">The batches in order.</param>

@@ -34,6 +34,7 @@ internal sealed class AgreementFormat(ValueFormat values)
         Stage = 4,
         Install = 5,
         RegisterCopyRequest = 6,
+        RemoveVoter = 7,
         Promise = 16,
         Accepted = 17,
         Rejected = 18,
@@ -73,6 +74,7 @@ internal sealed class AgreementFormat(ValueFormat values)
             Kind.Stage when fields.Value is { } value => new Stage(fields.Ballot, value),
             Kind.Install when fields.Value is { } value => new Install(fields.Ballot, value),
             Kind.RegisterCopyRequest => new RegisterCopyRequest(fields.Flag),
+            Kind.RemoveVoter => new RemoveVoter(fields.OtherAcceptor),
             _ => null!,
         };
         if (!good || request is null)
@@ -142,6 +144,9 @@ internal sealed class AgreementFormat(ValueFormat values)
                 break;
             case RegisterCopyRequest copyRequest:
                 writer.Flag(FlagField, copyRequest.WantsValue);
+                break;
+            case RemoveVoter removal:
+                AgreementFields.Write(ref writer, OtherAcceptorField, removal.Voter);
                 break;
         }
     }
@@ -246,6 +251,7 @@ internal sealed class AgreementFormat(ValueFormat values)
         Installed => Kind.Installed,
         RegisterCopyRequest => Kind.RegisterCopyRequest,
         RegisterCopy => Kind.RegisterCopy,
+        RemoveVoter => Kind.RemoveVoter,
         _ => throw new ArgumentOutOfRangeException(nameof(message), message, "Not an acceptor request or reply."),
     };
 

@@ -8,7 +8,7 @@ public enum TableAcceptorState
 
     /// <summary>
     /// The voter's node is dead, cut off or stopped, and may come back. If it does not, another node replaces it, provided that a majority of the voters is
-    /// still available.
+    /// still available. Without such a node, a failed voter keeps its seat; see <see cref="GossipNode.RemoveVoterAsync"/>.
     /// </summary>
     Missing = 1,
 

@@ -16,8 +16,9 @@ internal sealed class VoterHealth
     /// <param name="voter">The voter.</param>
     /// <param name="now">The time.</param>
     /// <param name="timeout">How long the voter may be missing before it should be replaced.</param>
-    public void SetMissing(AcceptorId voter, long now, TimeSpan timeout) =>
-        _missing[voter] = new Absence(_missing.TryGetValue(voter, out var before) ? before.Since : now, timeout);
+    /// <param name="hasDeparted">Whether the voter then loses its seat even if there is no replacement.</param>
+    public void SetMissing(AcceptorId voter, long now, TimeSpan timeout, bool hasDeparted) =>
+        _missing[voter] = new Absence(_missing.TryGetValue(voter, out var before) ? before.Since : now, timeout, hasDeparted);
 
     /// <summary>Records that the voter will never vote again, because its node has a different store.</summary>
     public void SetLost(AcceptorId voter) => _lost.Add(voter);
@@ -35,13 +36,19 @@ internal sealed class VoterHealth
             }
         }
 
-        return configuration.Acceptors.ToDictionary(
-            voter => voter,
-            voter => _lost.Contains(voter) ? VoterState.Replaceable
-                : !_missing.TryGetValue(voter, out var absence) ? VoterState.Serving
-                : now - absence.Since >= absence.Timeout.Ticks ? VoterState.Replaceable
-                : VoterState.Missing);
+        return configuration.Acceptors.ToDictionary(voter => voter, voter => GetState(voter, now));
     }
 
-    private readonly record struct Absence(long Since, TimeSpan Timeout);
+    private VoterState GetState(AcceptorId voter, long now)
+    {
+        var isMissing = _missing.TryGetValue(voter, out var absence);
+        if (_lost.Contains(voter) || (isMissing && now - absence.Since >= absence.Timeout.Ticks))
+        {
+            return absence.HasDeparted ? VoterState.Departed : VoterState.Failed;
+        }
+
+        return isMissing ? VoterState.Missing : VoterState.Serving;
+    }
+
+    private readonly record struct Absence(long Since, TimeSpan Timeout, bool HasDeparted);
 }

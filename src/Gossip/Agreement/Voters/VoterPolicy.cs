@@ -3,10 +3,12 @@ using System.Collections.Immutable;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Chooses the voters: one if there are fewer than three candidates, otherwise three, or five in large clusters. Current voters are kept while they are serving
-/// or only briefly missing, unless the number of voters shrinks. For new voters, the policy prefers bootstrap nodes, then nodes in the zones with the fewest
-/// voters, then nodes with durable stores. The same input always gives the same voters.
+/// Chooses the voters: one if there are fewer than three candidates, otherwise three, or five in large clusters. Only a departure lowers that number: a failed
+/// voter keeps its seat until there is a replacement. The same input always gives the same voters.
 /// </summary>
+/// <remarks>
+/// Three voters without one of them work as long as the other two do, and are whole again when it returns. A single voter would make its own failure final.
+/// </remarks>
 internal static class VoterPolicy
 {
     /// <summary>
@@ -22,73 +24,85 @@ internal static class VoterPolicy
     /// <summary>Gets the number of voters for a number of candidates.</summary>
     public static int SizeFor(int available) => available >= LargeCluster ? FiveVoters : available >= ThreeVoters ? ThreeVoters : OneVoter;
 
+    /// <summary>Chooses the first voters of a register. Returns null if there is no candidate.</summary>
+    public static ImmutableArray<AcceptorId>? ChooseFirst(IReadOnlyCollection<VoterCandidate> candidates) =>
+        Decide(Configuration.Of(0, []), new Dictionary<AcceptorId, VoterState>(), candidates);
+
     /// <summary>Chooses the voters of the next epoch. Returns null if the current voters should stay, or if there is no better choice at present.</summary>
     /// <param name="current">The current voters.</param>
     /// <param name="voters">The state of each current voter.</param>
-    /// <param name="candidates">All nodes that are able to vote, including the current voters.</param>
+    /// <param name="candidates">All nodes that are able to vote now, including the current voters.</param>
+    /// <param name="remaining">If a node has departed, the number of remaining nodes that may vote, including the failed ones. Otherwise null.</param>
     public static ImmutableArray<AcceptorId>? Decide(
-        Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates)
+        Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, int? remaining = null)
     {
-        if (TryDecide(current, voters, candidates, out var next))
+        var states = current.Acceptors.ToDictionary(voter => voter, voter => voters.GetValueOrDefault(voter));
+        var minimum = Math.Min(states.Count, remaining is { } count ? SizeFor(count) : int.MaxValue);
+        var next = Fill(states, candidates, GetSize(states, candidates, minimum));
+        if (!IsUsable(next) && states.Count(static voter => voter.Value != VoterState.Missing) >= current.Majority)
         {
-            return next;
-        }
+            // Waiting for the Missing voters would leave the new set without a majority.
+            states = states.ToDictionary(static voter => voter.Key, static voter => voter.Value == VoterState.Missing ? VoterState.Failed : voter.Value);
+            next = Fill(states, candidates, GetSize(states, candidates, minimum));
 
-        // The first attempt failed: it retained the Missing voters, and the new set had no majority present. This can happen when the set shrinks. If a
-        // majority of the current voters is not Missing, try again and treat the Missing ones as Replaceable.
-        var hasMajority = current.Acceptors.Count(voter => voters.GetValueOrDefault(voter) != VoterState.Missing) >= current.Majority;
-        var present = voters.ToDictionary(voter => voter.Key, voter => voter.Value == VoterState.Missing ? VoterState.Replaceable : voter.Value);
-        return hasMajority && TryDecide(current, present, candidates, out next) ? next : null;
-    }
-
-    /// <summary>Chooses the voters. Returns false if the choice is a new set of voters and fewer than a majority of that new set are present.</summary>
-    private static bool TryDecide(
-        Configuration current,
-        IReadOnlyDictionary<AcceptorId, VoterState> voters,
-        IReadOnlyCollection<VoterCandidate> candidates,
-        out ImmutableArray<AcceptorId>? decided)
-    {
-        var kept = current.Acceptors.Where(acceptor => StateOf(acceptor) != VoterState.Replaceable).ToList();
-        var candidatesById = candidates.ToDictionary(candidate => candidate.Acceptor);
-        var free = candidates.Where(candidate => kept.TrueForAll(voter => voter.Node != candidate.Acceptor.Node)).ToList();
-        var size = SizeFor(kept.Count + free.Count);
-
-        var next = new List<AcceptorId>();
-        foreach (var voter in kept.OrderBy(voter => StateOf(voter))
-            .ThenBy(voter => candidatesById.TryGetValue(voter, out var candidate) && candidate.IsBootstrapNode ? 0 : 1)
-            .ThenBy(voter => voter.Node))
-        {
-            if (next.Count < size)
+            // A departing voter takes its vote with it, so a smaller set that works is better than a larger one that does not.
+            while (!IsUsable(next) && next.Count > OneVoter && states.ContainsValue(VoterState.Departed))
             {
-                next.Add(voter);
+                next = Fill(states, candidates, next.Count - 1);
             }
         }
 
-        while (next.Count < size && free.Count > 0)
+        return IsUsable(next) && !IsCurrent(next) ? Configuration.Of(current.Epoch, next).Acceptors : null;
+
+        bool IsCurrent(List<AcceptorId> set) => set.Count == states.Count && set.TrueForAll(states.ContainsKey);
+
+        bool IsUsable(List<AcceptorId> set) => IsCurrent(set) || set.Count(voter => states.GetValueOrDefault(voter) == VoterState.Serving) > set.Count / 2;
+    }
+
+    private static int GetSize(Dictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, int minimum)
+    {
+        var available = voters.Where(static voter => voter.Value <= VoterState.Missing).Select(static voter => voter.Key.Node)
+            .Union(candidates.Select(static candidate => candidate.Acceptor.Node));
+        return Math.Max(Math.Max(minimum, SizeFor(available.Count())), candidates.Count(static candidate => candidate.IsPreferred));
+    }
+
+    /// <summary>Fills up to <paramref name="size"/> seats, each on another node.</summary>
+    private static List<AcceptorId> Fill(Dictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, int size)
+    {
+        var known = candidates.ToDictionary(static candidate => candidate.Acceptor);
+        var options = voters.Where(static voter => voter.Value != VoterState.Departed).Select(static voter => voter.Key).Union(known.Keys)
+            .Select(id => known.GetValueOrDefault(id) ?? new VoterCandidate(id, "", IsBootstrapNode: false, IsDurable: false))
+            .ToList();
+        List<VoterCandidate> next = [];
+        while (next.Count < size && options.Count > 0)
         {
-            var zones = next.Select(voter => candidatesById.TryGetValue(voter, out var candidate) ? candidate.Zone : "").ToList();
-            var best = free
-                .OrderBy(candidate => candidate.IsBootstrapNode ? 0 : 1)
-                .ThenBy(candidate => zones.Count(zone => string.Equals(zone, candidate.Zone, StringComparison.Ordinal)))
-                .ThenBy(candidate => candidate.IsDurable ? 0 : 1)
-                .ThenBy(candidate => candidate.Acceptor.Node)
+            var best = options
+                .OrderBy(static option => option.IsPreferred ? 0 : 1)
+                .ThenBy(ClaimOf)
+                .ThenBy(static option => option.IsBootstrapNode ? 0 : 1)
+                .ThenBy(option => next.Count(voter => string.Equals(voter.Zone, option.Zone, StringComparison.Ordinal)))
+                .ThenBy(static option => option.IsDurable ? 0 : 1)
+                .ThenBy(static option => option.Acceptor.Node)
                 .First();
-            next.Add(best.Acceptor);
-            free.RemoveAll(candidate => candidate.Acceptor.Node == best.Acceptor.Node);
+            next.Add(best);
+            options.RemoveAll(option => option.Acceptor.Node == best.Acceptor.Node);
         }
 
         // An even number of voters survives no more failures than the odd number below it, but needs one more vote for a majority.
-        if (next.Count > 0 && next.Count % 2 == 0)
-        {
-            next.RemoveAt(next.Count - 1);
-        }
+        return [.. next.SkipLast(next.Count % 2 == 0 ? 1 : 0).Select(static voter => voter.Acceptor)];
 
-        var configuration = Configuration.Of(current.Epoch, next);
-        var serving = next.Count(voter => StateOf(voter) == VoterState.Serving || (!current.Contains(voter) && candidatesById.ContainsKey(voter)));
-        decided = configuration.Equals(current) ? null : configuration.Acceptors;
-        return configuration.Equals(current) || (next.Count > 0 && serving >= configuration.Majority);
+        Claim ClaimOf(VoterCandidate option) => voters.TryGetValue(option.Acceptor, out var state) && state <= VoterState.Missing
+            ? state == VoterState.Serving ? Claim.Serving : Claim.Missing
+            : known.ContainsKey(option.Acceptor) ? Claim.Candidate : Claim.Failed;
+    }
 
-        VoterState StateOf(AcceptorId voter) => voters.GetValueOrDefault(voter, VoterState.Serving);
+    /// <summary>The claim of a node to a seat, strongest first.</summary>
+    private enum Claim
+    {
+        Serving,
+        Missing,
+        Candidate,
+        Failed,
     }
 }
 
@@ -97,9 +111,10 @@ internal static class VoterPolicy
 /// <param name="Zone">The node's failure domain. Voters are spread over zones.</param>
 /// <param name="IsBootstrapNode">Whether the node is a configured bootstrap node. Such nodes are likely to be permanent.</param>
 /// <param name="IsDurable">Whether the node's store outlives the process.</param>
-internal sealed record VoterCandidate(AcceptorId Acceptor, string Zone, bool IsBootstrapNode, bool IsDurable);
+/// <param name="IsPreferred">Whether the node gets a seat even in place of a serving voter. See <see cref="AgreementSetup.PreferredVoters"/>.</param>
+internal sealed record VoterCandidate(AcceptorId Acceptor, string Zone, bool IsBootstrapNode, bool IsDurable, bool IsPreferred = false);
 
-/// <summary>The state of a voter. If there are too many voters, those whose state has a lower number are kept first.</summary>
+/// <summary>The state of a voter, from best to worst.</summary>
 internal enum VoterState
 {
     /// <summary>The voter is present, and votes.</summary>
@@ -108,6 +123,9 @@ internal enum VoterState
     /// <summary>The voter is not voting, but may return soon, for example after a restart.</summary>
     Missing = 1,
 
-    /// <summary>The voter has left, has lost its store, or has been missing for too long. Another node should replace it.</summary>
-    Replaceable = 2,
+    /// <summary>The voter has been missing for too long, or its store does not work. It keeps its seat until another node can take it.</summary>
+    Failed = 2,
+
+    /// <summary>The voter has stopped cleanly, has provably ended together with its store, or was removed by an operator. It loses its seat.</summary>
+    Departed = 3,
 }

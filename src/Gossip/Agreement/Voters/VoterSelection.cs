@@ -10,13 +10,18 @@ internal sealed class VoterSelection(AgreementSetup setup)
 {
     private readonly VoterHealth _health = new();
 
+    public Departures Departures { get; } = new(setup.VoterTiming);
+
     /// <summary>Whether the node is about to stop, and should be replaced as a voter.</summary>
     public bool IsLeaving { get; set; }
 
     /// <summary>Whether the store of this node failed, so that it does not vote.</summary>
     public bool HasStoreFailed { get; set; }
 
-    public bool OffersVote => setup.OffersVote && !IsLeaving && !HasStoreFailed;
+    /// <summary>Whether this node does not vote by intent, and not because of a failure.</summary>
+    public bool HasWithdrawn => IsLeaving || !setup.OffersVote;
+
+    public bool OffersVote => !HasWithdrawn && !HasStoreFailed;
 
     /// <summary>Handles an acceptor whose store was replaced by another one.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
@@ -32,9 +37,10 @@ internal sealed class VoterSelection(AgreementSetup setup)
     {
         foreach (var voter in configuration.Acceptors)
         {
-            UpdateHealth(now, voter, peers, responses);
+            UpdateHealth(now, voter, peers, responses.IsSilent(voter, now, setup.VoterTiming.SilenceTimeout));
         }
 
+        var preferred = setup.PreferredVoters?.Invoke();
         var candidates = peers.Values
             .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
             .Where(peer => peer.Notice!.Lineage.IsNone || peer.Notice.Lineage.Incarnation == ownNotice.Lineage.Incarnation)
@@ -46,50 +52,53 @@ internal sealed class VoterSelection(AgreementSetup setup)
         }
 
         candidates.RemoveAll(candidate => responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout));
-        return VoterPolicy.Decide(configuration, _health.GetStates(configuration, now), candidates);
+        var states = _health.GetStates(configuration, now);
+        var remaining = Departures.CountRemaining(now, states, peers, HasWithdrawn ? default : setup.Acceptor.Node);
+        return VoterPolicy.Decide(configuration, states, candidates, remaining);
 
-        VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) =>
-            new(new AcceptorId(node, notice.Store), notice.Zone, notice.BootstrapList == bootstrapNodes?.Id && notice.BootstrapIndex >= 0, notice.IsDurable);
+        VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) => new(
+            new AcceptorId(node, notice.Store),
+            notice.Zone,
+            notice.BootstrapList == bootstrapNodes?.Id && notice.BootstrapIndex >= 0,
+            notice.IsDurable,
+            preferred?.HasVoterOn(node) == true);
     }
 
-    private void UpdateHealth(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, AcceptorResponses responses)
+    private void UpdateHealth(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isSilent)
     {
-        if (voter == setup.Acceptor)
-        {
-            Record(voter, now, OffersVote && !responses.IsSilent(voter, now, setup.VoterTiming.SilenceTimeout)); // this node's disk may hang too
-            return;
-        }
-
+        var isOwnNode = voter.Node == setup.Acceptor.Node;
         var peer = peers.GetValueOrDefault(voter.Node);
-        if (peer?.Notice is not { } notice)
-        {
-            _health.SetMissing(voter, now, setup.VoterTiming.DurableTimeout);
-        }
-        else if (notice.Store != voter.Store)
+        var isLost = isOwnNode ? voter != setup.Acceptor : peer?.Notice is { } notice && notice.Store != voter.Store;
+        if (isLost)
         {
             _health.SetLost(voter);
         }
-        else if (peer.Presence == PeerPresence.Dead || (peer.Presence == PeerPresence.Left && notice.IsDurable))
-        {
-            // A node with a durable store stays a voter for a while even after an orderly shutdown, because it may be restarting.
-            _health.SetMissing(voter, now, notice.IsDurable ? setup.VoterTiming.DurableTimeout : setup.VoterTiming.VolatileTimeout);
-        }
-        else
-        {
-            Record(voter, now, peer.IsPresent && notice.OffersVote && !responses.IsSilent(voter, now, setup.VoterTiming.SilenceTimeout));
-        }
-    }
 
-    /// <summary>Records whether a voter is serving. A voter that is not serving is replaced at once, but may become a voter again later.</summary>
-    private void Record(AcceptorId voter, long now, bool isServing)
-    {
-        if (isServing)
+        if (!isLost && !isSilent && (isOwnNode ? OffersVote : peer is { IsPresent: true, Notice.OffersVote: true }))
         {
             _health.SetServing(voter);
         }
+        else if (Departures.IsRemoved(voter.Node, now))
+        {
+            _health.SetMissing(voter, now, TimeSpan.Zero, hasDeparted: true);
+        }
+        else if (isOwnNode)
+        {
+            _health.SetMissing(voter, now, TimeSpan.Zero, HasWithdrawn);
+        }
         else
         {
-            _health.SetMissing(voter, now, TimeSpan.Zero);
+            _health.SetMissing(voter, now, GetTimeout(peer), peer is not null && Departures.HasDeparted(peer));
         }
     }
+
+    /// <summary>
+    /// Gets how long to wait for a voter that is not serving. A node with a durable store gets time even after a clean stop, because it may be restarting.
+    /// </summary>
+    private TimeSpan GetTimeout(AgreementPeer? peer) => peer switch
+    {
+        null or { Notice: null } or { IsPresent: false, Notice.IsDurable: true } => setup.VoterTiming.DurableTimeout,
+        { Presence: PeerPresence.Dead } => setup.VoterTiming.VolatileTimeout,
+        _ => TimeSpan.Zero,
+    };
 }

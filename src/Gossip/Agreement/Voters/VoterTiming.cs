@@ -19,6 +19,21 @@ internal sealed record VoterTiming
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
+    /// How long a voter acts on an operator's request to remove another one. The caller repeats the request while it waits, so a call that was given up has
+    /// no late effect.
+    /// </summary>
+    public TimeSpan RemovalTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The interval at which a <see cref="Standby"/> asks for changes. The rest of a second remains for the answer and a disk flush.</summary>
+    public TimeSpan StandbyPeriod { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>
+    /// Replaces <see cref="StandbyPeriod"/> while the register changes. The voter then still has the changes in its <see cref="History"/>, and need not send
+    /// the whole value.
+    /// </summary>
+    public TimeSpan BusyStandbyPeriod { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
     /// How long a stopping node waits for the other voters to answer whether they are staying, before it asks again. The period covers a few round trips with a
     /// disk flush, which is also how long a new list of voters needs to take effect.
     /// </summary>

@@ -120,6 +120,9 @@ internal sealed class GossipMetrics : IDisposable
     private void AddRegisterInstruments(GossipNode node)
     {
         _meter.CreateObservableGauge("gossip.table.voters", () => MeasureRegisters(node, Voters), "{node}", "Voters by state, as far as this node knows.");
+        _meter.CreateObservableGauge("gossip.table.voters.missing",
+            () => MeasureRegisters(node, static (table, tags) => [new(table.PollStatus()?.MissingVoters ?? 0, tags)]), "{node}",
+            "Voters that are not serving, as far as this node knows.");
         _meter.CreateObservableGauge("gossip.table.majority",
             () => MeasureRegisters(node, static (table, tags) => [new(table.PollStatus()?.HasQuorum == true ? 1L : 0, tags)]), "{majority}",
             "1 if a majority of the voters is available as far as this node knows, and 0 otherwise.");

@@ -96,6 +96,7 @@ internal sealed partial class AgreementHost
     {
         // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
         Volatile.Write(ref _known, _engine.Known);
+        Volatile.Write(ref _voters, _engine.Configuration);
         foreach (var result in outbox.Results)
         {
             if (_calls.Remove(result.Ticket, out var call))

@@ -28,6 +28,7 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     private readonly ILogger _logger;
     private readonly ViewFeed _views;
     private RegisterValue? _known;
+    private Configuration? _voters;
     private long _lastTicket;
     private int _isViewPending;
 
@@ -54,6 +55,9 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     public AgreementSetup Setup => _setup;
 
     public RegisterValue? Known => Volatile.Read(ref _known);
+
+    /// <summary>The current voters. Null until the node knows the register.</summary>
+    public Configuration? Voters => Volatile.Read(ref _voters);
 
     /// <summary>The error that stops this node from voting until its process restarts, or null.</summary>
     public Exception? Failure { get; private set; }
@@ -100,6 +104,9 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             _pump.Post((engine, now) => engine.OnUnreachable(now, node));
         }
     }
+
+    /// <summary>Handles a host that reported that no process listens at an endpoint.</summary>
+    public void OnRefused(NodeEndpoint endpoint) => _pump.Post((engine, _) => engine.OnRefused(endpoint));
 
     public async ValueTask<ReadOnlyMemory<byte>> ChangeAsync(ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken) =>
         (await CallAsync(isChange: true, (engine, now, ticket) => engine.Change(now, ticket, body, now + timeout.Ticks), timeout, cancellationToken)

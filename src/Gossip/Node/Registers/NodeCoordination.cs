@@ -53,12 +53,17 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
     public CoordinationHost? Host => Volatile.Read(ref _host);
 
+    /// <summary>Whether this node has opened the register, or has a store of it from before a restart.</summary>
+    public bool TakesPart => Host is not null || HasStoreDirectory;
+
+    private bool HasStoreDirectory => _directory is not null && Directory.Exists(StorePath);
+
     private string StorePath => Path.Combine(_directory!, DirectoryName);
 
     /// <summary>Looks for the register if the node took part in it before a restart.</summary>
     public void Start()
     {
-        if (_directory is not null && Directory.Exists(StorePath))
+        if (HasStoreDirectory)
         {
             StartSearch();
         }
@@ -127,6 +132,9 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
             yield return state;
         }
     }
+
+    /// <summary>Gets the register's host on this node. Returns null if the register does not exist.</summary>
+    public ValueTask<CoordinationHost?> FindHostAsync(CancellationToken cancellationToken) => GetHostAsync(createIfMissing: false, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {
@@ -204,9 +212,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
             }
 
             var origin = FindAnnouncedOrigin();
-            var store = origin is null && _directory is not null && Directory.Exists(StorePath)
-                ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false)
-                : null;
+            var store = origin is null && HasStoreDirectory ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false) : null;
             if (store is { Recovered.Count: 0 })
             {
                 await store.DisposeAsync().ConfigureAwait(false);
@@ -231,6 +237,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
                 Name = RegisterRole.Coordination.Name,
                 RecoveryPropertyName = nameof(GossipNode.CoordinationRecovery),
                 Origin = origin,
+                PreferredVoters = () => _table.Agreement.Voters,
             };
             var host = new CoordinationHost(_hosting, setup, store, LeaseTime);
             Volatile.Write(ref _host, host);
@@ -299,21 +306,33 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
 
         if (row is null && createIfMissing)
         {
-            row = await _table.Client.GetOrAddHiddenRowAsync(
-                CoordinationRow.Write(RegisterOrigin.Create(_random.NextGuid(), ChooseVoters())), cancellationToken).ConfigureAwait(false);
+            var voters = await _table.Agreement.InvokeAsync(ChooseVoters, cancellationToken).ConfigureAwait(false)
+                ?? throw new CoordinationUnavailableException(
+                    "No member that votes supports the lock store. Update the members to this version of the library, or start one with TableOptions.Votes.",
+                    mayHaveHappened: false);
+            row = await _table.Client.GetOrAddHiddenRowAsync(CoordinationRow.Write(RegisterOrigin.Create(_random.NextGuid(), voters)), cancellationToken)
+                .ConfigureAwait(false);
         }
 
         return row is not { } found ? null : CoordinationRow.Read(found.Span) ?? throw new CoordinationUnavailableException(
             "This node cannot read the lock store, which a newer version of this library created. Update this node.", mayHaveHappened: false);
     }
 
-    /// <summary>Chooses the first voters among the members whose library version supports the register.</summary>
-    private ImmutableArray<AcceptorId> ChooseVoters()
+    /// <summary>
+    /// Chooses the first voters: those of the table. If one of them is known to lack support for the register, or too few of them serve, the choice is among
+    /// the members that support it.
+    /// </summary>
+    private ImmutableArray<AcceptorId>? ChooseVoters(AgreementEngine table, long now)
     {
         var (view, self) = (_hosting.Views.Current, _table.Agreement.Setup);
-        var candidates = new PeerDirectory(RegisterRole.Table.Facts).Read(view)
-            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true }
-                && view.Find(peer.Id)!.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal))
+        if (table.Configuration is { } current && current.Acceptors.All(voter => MaySupport(voter.Node))
+            && current.Acceptors.Count(voter => table.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving) >= current.Majority)
+        {
+            return current.Acceptors;
+        }
+
+        var candidates = table.Peers.Values
+            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true } && MaySupport(peer.Id))
             .Select(static peer =>
                 new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.Store), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
             .ToList();
@@ -322,8 +341,9 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
             candidates.Add(new VoterCandidate(self.Acceptor, self.Zone, IsBootstrapNode: false, self.IsDurable));
         }
 
-        return VoterPolicy.Decide(Configuration.Of(0, []), new Dictionary<AcceptorId, VoterState>(), candidates) ?? throw new CoordinationUnavailableException(
-            "No member that votes supports the lock store. Update the members to this version of the library, or start one with TableOptions.Votes.",
-            mayHaveHappened: false);
+        return VoterPolicy.ChooseFirst(candidates);
+
+        bool MaySupport(NodeId node) =>
+            view.Find(node) is not { IsLocal: false } member || member.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal);
     }
 }

@@ -11,9 +11,15 @@ namespace Gossip;
 /// <remarks>No operator is needed if the cluster can prove that the voters' data is lost. It then recovers by itself; see docs/table.md.</remarks>
 public sealed class TableRecovery
 {
-    private readonly AgreementHost _host;
+    private readonly Func<CancellationToken, ValueTask<AgreementHost>> _getHost;
 
-    internal TableRecovery(AgreementHost host) => _host = host;
+    internal TableRecovery(AgreementHost host)
+        : this(_ => ValueTask.FromResult(host))
+    {
+    }
+
+    /// <param name="getHost">Gets the register. Just after a restart, the node may still be opening it.</param>
+    internal TableRecovery(Func<CancellationToken, ValueTask<AgreementHost>> getHost) => _getHost = getHost;
 
     /// <summary>
     /// Asks all reachable members for information about their copies of the table. This survey changes nothing, and shows which copy
@@ -23,8 +29,11 @@ public sealed class TableRecovery
     /// <returns>The copies, most recent first. <see cref="RecoverAsync"/> would use the first one.</returns>
     /// <exception cref="TableRecoveryException">This node knows no table, or another survey is running.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
-    public async Task<ImmutableArray<TableStoreReport>> SurveyAsync(CancellationToken cancellationToken = default) =>
-        [.. (await _host.SurveyAsync(recover: false, cancellationToken).ConfigureAwait(false)).Copies.Select(ToReport)];
+    public async Task<ImmutableArray<TableStoreReport>> SurveyAsync(CancellationToken cancellationToken = default)
+    {
+        var host = await _getHost(cancellationToken).ConfigureAwait(false);
+        return [.. (await host.SurveyAsync(recover: false, cancellationToken).ConfigureAwait(false)).Copies.Select(ToReport)];
+    }
 
     /// <summary>
     /// Creates a successor of the table on this node, from the latest data that any reachable member has. <b>First stop the nodes that cannot be
@@ -40,8 +49,9 @@ public sealed class TableRecovery
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public async Task<TableSuccession> RecoverAsync(CancellationToken cancellationToken = default)
     {
-        var next = _host.NextSuccessionAsync(cancellationToken);
-        _ = await _host.SurveyAsync(recover: true, cancellationToken).ConfigureAwait(false);
+        var host = await _getHost(cancellationToken).ConfigureAwait(false);
+        var next = host.NextSuccessionAsync(cancellationToken);
+        _ = await host.SurveyAsync(recover: true, cancellationToken).ConfigureAwait(false);
         return await next.ConfigureAwait(false);
     }
 
@@ -52,7 +62,11 @@ public sealed class TableRecovery
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The old table and its successor.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
-    public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken = default) => _host.NextSuccessionAsync(cancellationToken);
+    public async Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken = default)
+    {
+        var host = await _getHost(cancellationToken).ConfigureAwait(false);
+        return await host.NextSuccessionAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     private static TableStoreReport ToReport(RegisterCopy copy) => new(
         copy.From.Node,

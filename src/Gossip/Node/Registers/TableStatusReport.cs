@@ -19,7 +19,7 @@ internal static class TableStatusReport
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
             KnownVersion = setup.Format is TableFormat ? KnownVersion(engine, view) : null,
-            Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : "",
+            Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : engine.DescribeStandbyTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
         };
     }

@@ -8,6 +8,9 @@ internal sealed class FaultScript(RegisterWorld world)
     private static readonly TimeSpan PauseBetween = TimeSpan.FromMilliseconds(700);
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(3);
+
+    /// <summary>The longest passing fault. It exceeds the time after which a dead or silent voter is replaced.</summary>
+    private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(9);
     private static readonly TimeSpan SlowestFlush = TimeSpan.FromMilliseconds(120);
     private const double KillAgain = 0.5;
     private const int Three = 3;
@@ -16,13 +19,19 @@ internal sealed class FaultScript(RegisterWorld world)
 
     private readonly ConcertedFaults _concerted = new(world);
 
-    private Action[] Faults => world.Setup.HasConcertedFaults ? [.. Usual, .. _concerted.All(this)] : Usual;
+    private Action[] Faults => world.Setup.HasOnlyPassingFaults ? Passing : world.Setup.HasConcertedFaults ? [.. Usual, .. _concerted.All(this)] : Usual;
+
+    private Action[] Passing => [Partition, CutOneWay, CutLink, CutLink, Pause, KillAny, KillProposer, SlowDisk, HangDisk, FailDisk, RestartOneByOne, RestartAll];
 
     private Action[] Usual => [Partition, Partition, CutOneWay, Pause, KillAny, KillAny, KillProposer, KillProposer, KillNewcomer, SlowDisk, HangDisk, Retire, Retire, RestartOneByOne, RestartAll];
 
     public void Begin()
     {
-        Retire();
+        if (!world.Setup.HasOnlyPassingFaults)
+        {
+            Retire();
+        }
+
         Plan();
     }
 
@@ -44,7 +53,7 @@ internal sealed class FaultScript(RegisterWorld world)
         }
     }
 
-    private void Plan() => world.After(world.Between(TimeSpan.Zero, PauseBetween * 2), () =>
+    private void Plan() => world.After(world.Between(TimeSpan.Zero, world.Setup.HasOnlyPassingFaults ? Lasting : PauseBetween * 2), () =>
     {
         if (world.Now < _end)
         {
@@ -58,7 +67,7 @@ internal sealed class FaultScript(RegisterWorld world)
     public RegisterNode Any() => world.Nodes[world.Random.Next(world.Nodes.Count)];
 
     /// <summary>Draws the duration of a fault.</summary>
-    public TimeSpan While() => world.Between(Short, Long);
+    public TimeSpan While() => world.Between(Short, world.Setup.HasOnlyPassingFaults ? Lasting : Long);
 
     /// <summary>Changes which nodes offer to vote, from one of them to all, so that the number of voters changes, too.</summary>
     private void Retire()
@@ -105,6 +114,22 @@ internal sealed class FaultScript(RegisterWorld world)
         world.Counts.Count(Happening.OneWayCut);
         var (victim, isDeaf) = (Any().Index, world.Chance(KillAgain));
         Cut((from, to) => (isDeaf ? to : from) == victim);
+    }
+
+    /// <summary>Cuts one link of the coordinator. Gossip still reaches all nodes.</summary>
+    private void CutLink()
+    {
+        var (one, other) = ((world.Nodes.Find(node => node is { IsUp: true, Proposer.IsLeading: true }) ?? Any()).Index, Any().Index);
+        Cut((from, to) => (from, to) == (one, other) || (from, to) == (other, one));
+    }
+
+    /// <summary>A store cannot be written for a while, as on a full disk.</summary>
+    private void FailDisk()
+    {
+        var node = Any();
+        var life = node.Life;
+        node.Receive(life, _ => node.Call(static (engine, now) => engine.OnStoreFailed(now)));
+        world.At(Math.Min(world.Now + While().Ticks, _end), () => node.Receive(life, _ => node.Call(static (engine, now) => engine.OnStoreRecovered(now))));
     }
 
     private void Cut(Func<int, int, bool> isCut)

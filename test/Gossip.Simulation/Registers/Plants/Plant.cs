@@ -21,6 +21,7 @@ internal class Plant
         () => new ReusedStore(),
         () => new OneReplicaRead(),
         () => new WrongBase(),
+        () => new FailureAsDeparture(),
     }.ToDictionary(create => create().GetType().Name);
 
     /// <summary>Whether written records ever become durable.</summary>
@@ -34,6 +35,12 @@ internal class Plant
 
     /// <summary>Whether the first answer to a read is believed.</summary>
     public virtual bool BelievesOneReplica => false;
+
+    /// <summary>Draws a world in which the bug can show.</summary>
+    public virtual RegisterSetup Draw(ulong seed) => RegisterRun.DrawPlain(seed);
+
+    /// <summary>Replaces what gossip reports about a member.</summary>
+    public virtual AgreementPeer See(AgreementPeer peer) => peer;
 
     public virtual AcceptorPort Port(RegisterNode node, AcceptorId self) => new(self);
 

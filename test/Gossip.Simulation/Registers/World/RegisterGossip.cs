@@ -37,7 +37,7 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
             if (index != node.Index)
             {
                 var presence = world.Now - heard.At < Patience.Ticks ? PeerPresence.Present : PeerPresence.Dead;
-                yield return new AgreementPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice);
+                yield return world.Plant.See(new AgreementPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice));
             }
         }
     }

@@ -6,6 +6,11 @@ internal sealed class RegisterNetwork(RegisterWorld world)
     private static readonly TimeSpan StragglerMax = TimeSpan.FromMilliseconds(400);
     private readonly HashSet<(int From, int To)> _cuts = [];
 
+    /// <summary>A node that reaches no other one, whatever links are cut or healed.</summary>
+    public int? Isolated { get; set; }
+
+    public bool IsCut(int from, int to) => from != to && (from == Isolated || to == Isolated || _cuts.Contains((from, to)));
+
     public void Cut(int from, int to) => _cuts.Add((from, to));
 
     public void Heal(int from, int to) => _cuts.Remove((from, to));
@@ -15,7 +20,7 @@ internal sealed class RegisterNetwork(RegisterWorld world)
     /// <summary>Sends a message, and reports its arrival at a running process.</summary>
     public void Send(int from, int to, Action<RegisterNode> deliver)
     {
-        if (from != to && _cuts.Contains((from, to)))
+        if (IsCut(from, to))
         {
             world.Counts.Count(Happening.Cut);
             return;

@@ -256,6 +256,10 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             var bytes = AgreementFormat.Encode(request);
             var from = Instance;
             world.Network.Send(Index, target.Index, node => node.OnRequest(from, bytes));
+            if (!target.IsUp && !world.Network.IsCut(Index, target.Index))
+            {
+                Engine.OnRefused(target.Address);
+            }
         }
     }
 

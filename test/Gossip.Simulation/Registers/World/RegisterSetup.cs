@@ -88,6 +88,9 @@ internal sealed record RegisterSetup
     /// <summary>How long the results of idle clients are kept. If faults last longer, retries are as late as those of a suspended machine.</summary>
     public TimeSpan SessionRetention { get; init; } = new ProposerTiming().SessionRetention;
 
+    /// <summary>Whether all faults pass: no node stops cleanly, gives up its vote or loses its store. See <see cref="AnyMajority"/>.</summary>
+    public bool HasOnlyPassingFaults { get; init; }
+
     public TimeSpan Chaos { get; init; } = TimeSpan.FromSeconds(20);
 
     public bool IsDurable(int node) => DurableEvery > 0 && node % DurableEvery == 0;

@@ -217,6 +217,7 @@ public sealed class AgreementFormatTests
                 new Stage(ballot, Value),
                 new Install(ballot, Value.OpenNextEpoch()),
                 new RegisterCopyRequest(WantsValue: true),
+                new RemoveVoter(AgreementCluster.Id(3)),
             }.Select(request => request with { Register = Value.GetRegisterId(default), To = AgreementCluster.Id(2), Tag = ulong.MaxValue }),
         ];
     }

@@ -32,8 +32,30 @@ public sealed class VoterPolicyTests
     [InlineData("a b c d e", "a b c d", "e", "a b c")]
     [InlineData("a b c", "a d", "b c", "a")]
     [InlineData("a b c", "a d e", "b c", "a d e")]
-    public void Lost_voter_is_replaced_by_a_candidate_or_removed(string seats, string candidates, string vacant, string? expected) =>
+    public void Departed_voter_is_replaced_by_a_candidate_or_removed(string seats, string candidates, string vacant, string? expected) =>
         Assert.Equal(expected, Decide(seats, candidates, vacant));
+
+    [Theory]
+    [InlineData("a b c", "a b", "c", "", null)]
+    [InlineData("a b c", "a b d", "c", "", "a b d")]
+    [InlineData("a b c", "a d", "b c", "", "a b d")]
+    [InlineData("a b c d e", "a b c", "d e", "", null)]
+    [InlineData("a b c d e", "a b c f", "d e", "", "a b c d f")]
+    [InlineData("a b c d e", "a b c d e", "", "", null)] // the other nodes of a large cluster have failed
+    [InlineData("a b c", "a", "c", "b", "a")]
+    [InlineData("a b c d e", "a", "d e", "b c", "a")] // two failed voters would leave the last one without a majority
+    public void Failed_voter_keeps_its_seat_until_it_is_replaced(string seats, string candidates, string failed, string departed, string? expected) =>
+        Assert.Equal(expected, Decide(seats, candidates, departed, failed));
+
+    [Theory]
+    [InlineData("a", "a b", "b", "b")]
+    [InlineData("a b c", "a b c d", "b c d", "b c d")]
+    [InlineData("a b c", "a b c d e", "a b c d e", "a b c d e")]
+    [InlineData("a b c", "a b c", "a", null)]
+    [InlineData("a", "a", "b", null)]
+    public void Preferred_nodes_take_the_seats_but_never_lower_their_number(string seats, string candidates, string preferred, string? expected) => Assert.Equal(
+        expected,
+        Text(VoterPolicy.Decide(Of(seats), NothingKnown, [.. Split(candidates).Select(name => Candidate(name) with { IsPreferred = Split(preferred).Contains(name) })])));
 
     [Fact]
     public void Serving_voter_is_not_replaced_by_a_better_candidate()
@@ -57,7 +79,7 @@ public sealed class VoterPolicyTests
     public void Node_with_a_new_store_gets_its_vote_back_in_a_new_epoch()
     {
         var returned = new AcceptorId(Acceptor('c').Node, Guid.Parse("00000000-0000-0000-0000-0000000000ff"));
-        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('c')] = VoterState.Replaceable };
+        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('c')] = VoterState.Failed };
         var next = VoterPolicy.Decide(Of("a b c"), seats, [Candidate('a'), Candidate('b'), new VoterCandidate(returned, "", IsBootstrapNode: true, IsDurable: false)]);
         Assert.Equal(Configuration.Of(0, [Acceptor('a'), Acceptor('b'), returned]).Acceptors, next!.Value);
     }
@@ -65,23 +87,23 @@ public sealed class VoterPolicyTests
     [Fact]
     public void Lost_voter_is_not_replaced_while_most_voters_are_missing()
     {
-        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('a')] = VoterState.Missing, [Acceptor('b')] = VoterState.Missing, [Acceptor('c')] = VoterState.Replaceable };
+        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('a')] = VoterState.Missing, [Acceptor('b')] = VoterState.Missing, [Acceptor('c')] = VoterState.Departed };
         Assert.Null(VoterPolicy.Decide(Of("a b c"), seats, [Candidate('d')]));
     }
 
     [Fact]
-    public void Voter_becomes_Vacant_after_a_long_absence_or_a_permanent_loss()
+    public void Voter_has_failed_after_a_long_absence_or_a_permanent_loss()
     {
         var watch = new VoterHealth();
         var configuration = Of("a b c");
-        watch.SetMissing(Acceptor('a'), now: 0, Patience);
-        watch.SetMissing(Acceptor('b'), now: 0, Patience);
+        watch.SetMissing(Acceptor('a'), now: 0, Patience, hasDeparted: false);
+        watch.SetMissing(Acceptor('b'), now: 0, Patience, hasDeparted: false);
         watch.SetLost(Acceptor('c'));
-        Assert.Equal([VoterState.Missing, VoterState.Missing, VoterState.Replaceable], Look(Patience.Ticks - 1));
+        Assert.Equal([VoterState.Missing, VoterState.Missing, VoterState.Failed], Look(Patience.Ticks - 1));
 
         watch.SetServing(Acceptor('b'));
-        watch.SetMissing(Acceptor('a'), Patience.Ticks, Patience); // it has been for long
-        Assert.Equal([VoterState.Replaceable, VoterState.Serving, VoterState.Replaceable], Look(Patience.Ticks));
+        watch.SetMissing(Acceptor('a'), Patience.Ticks, Patience, hasDeparted: false); // it has been for long
+        Assert.Equal([VoterState.Failed, VoterState.Serving, VoterState.Failed], Look(Patience.Ticks));
 
         IEnumerable<VoterState> Look(long now)
         {
@@ -92,9 +114,9 @@ public sealed class VoterPolicyTests
 
     private static Dictionary<AcceptorId, VoterState> NothingKnown => [];
 
-    private static string? Decide(string seats, string candidates, string vacant = "") => Text(VoterPolicy.Decide(
+    private static string? Decide(string seats, string candidates, string departed = "", string failed = "") => Text(VoterPolicy.Decide(
         Of(seats),
-        Split(vacant).ToDictionary(Acceptor, _ => VoterState.Replaceable),
+        Split(departed + failed).ToDictionary(Acceptor, name => Split(failed).Contains(name) ? VoterState.Failed : VoterState.Departed),
         [.. Split(candidates).Select(name => Candidate(name))]));
 
     private static string? Text(ImmutableArray<AcceptorId>? seats) =>

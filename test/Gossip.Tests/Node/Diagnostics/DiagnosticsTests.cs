@@ -196,6 +196,19 @@ public sealed partial class DiagnosticsTests
         Assert.True(cluster.Nodes.Values.Sum(node => Observe(node)["gossip.table.elections"]) >= 2); // at least one for the table, and one for locks
     }
 
+    [Fact]
+    public async Task Meter_counts_the_voters_that_do_not_serve()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await cluster.RunAsync(cluster["a"].Store.IncrementAsync("count", 1, cancellationToken: Cancellation), Cancellation);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Cancellation);
+        Assert.Equal(0, Observe(cluster["a"])["gossip.table.voters.missing"]);
+
+        cluster.Cut("c");
+
+        await cluster.UntilAsync(() => Observe(cluster["a"])["gossip.table.voters.missing"] == 2, cancellationToken: Cancellation); // one in each register
+    }
+
     private static async Task<GossipNode> StartAsync(GossipNode? seed = null, string? key = null)
     {
         var options = new GossipOptions { BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local };

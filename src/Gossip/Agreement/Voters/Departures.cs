@@ -1,0 +1,68 @@
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Tells nodes that have departed from nodes that have only failed. A node departs when it stops cleanly or gives up its vote, when it has provably ended
+/// together with its store, or when an operator removes it. Only a departure lowers the number of voters. Pure (no I/O or clocks).
+/// </summary>
+internal sealed class Departures(VoterTiming timing)
+{
+    private readonly HashSet<NodeId> _ended = [];
+    private readonly Dictionary<NodeId, long> _removedUntil = [];
+
+    /// <summary>The other nodes that may vote, now or after a failure. They are remembered, because a node that restarts has no notice for a moment.</summary>
+    private readonly HashSet<NodeId> _eligible = [];
+
+    public bool HasDeparted(AgreementPeer peer) =>
+        peer.Presence == PeerPresence.Left || peer.Notice is { OffersVote: false, HasFailed: false } || _ended.Contains(peer.Id);
+
+    /// <summary>Whether a refused connection would prove that a member's store is gone.</summary>
+    public bool NeedsProof(AgreementPeer peer) => MayHaveEnded(peer) && !_ended.Contains(peer.Id);
+
+    /// <summary>
+    /// Handles a host that reported that no process listens at an address. That counts only for a member that no other member reaches either, because a
+    /// firewall on one link gives the same report.
+    /// </summary>
+    public void OnRefused(NodeEndpoint address, IEnumerable<AgreementPeer> peers) =>
+        _ended.UnionWith(peers.Where(peer => peer.Address == address && MayHaveEnded(peer)).Select(static peer => peer.Id));
+
+    /// <summary>Forgets the end of members that have returned.</summary>
+    public void OnPeers(IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+        _ended.RemoveWhere(node => !peers.TryGetValue(node, out var peer) || !MayHaveEnded(peer));
+
+    /// <summary>Handles an operator's request to remove a voter.</summary>
+    public void Remove(NodeId node, long now) => _removedUntil[node] = now + timing.RemovalTimeout.Ticks;
+
+    public bool IsRemoved(NodeId node, long now) => _removedUntil.TryGetValue(node, out var until) && now < until;
+
+    /// <summary>Counts the nodes that may vote, now or after a failure. Returns null if no such node is known to have departed.</summary>
+    /// <param name="now">The time.</param>
+    /// <param name="voters">The current voters.</param>
+    /// <param name="peers">The other members.</param>
+    /// <param name="self">This node, or none if it has departed.</param>
+    public int? CountRemaining(long now, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers, NodeId self)
+    {
+        foreach (var node in _removedUntil.Keys.Where(node => !IsRemoved(node, now)))
+        {
+            _removedUntil.Remove(node);
+        }
+
+        _eligible.UnionWith(peers.Values.Where(static peer => peer.Notice is { IsObserver: false }).Select(static peer => peer.Id));
+        _eligible.RemoveWhere(node => !peers.ContainsKey(node));
+        if (!voters.Values.Contains(VoterState.Departed) && !_eligible.Any(node => HasDeparted(peers[node])))
+        {
+            return null;
+        }
+
+        var remaining = _eligible.Where(node => !HasDeparted(peers[node])).Append(self).Where(static node => !node.IsNone).ToHashSet();
+        foreach (var (voter, state) in voters)
+        {
+            _ = state == VoterState.Departed ? remaining.Remove(voter.Node) : remaining.Add(voter.Node);
+        }
+
+        return remaining.Count;
+    }
+
+    private static bool MayHaveEnded(AgreementPeer peer) => peer is { Presence: PeerPresence.Dead, Notice.IsDurable: false };
+}

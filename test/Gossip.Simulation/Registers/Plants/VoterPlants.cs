@@ -1,0 +1,15 @@
+using Gossip.Agreement;
+
+namespace Gossip.Simulation.Registers;
+
+/// <summary>A failure counts as a clean stop, so it lowers the number of voters.</summary>
+internal sealed class FailureAsDeparture : Plant
+{
+    public override RegisterSetup Draw(ulong seed) => RegisterRun.DrawPassingFaults(seed);
+
+    public override AgreementPeer See(AgreementPeer peer) => peer with
+    {
+        Presence = peer.IsPresent ? PeerPresence.Present : PeerPresence.Left,
+        Notice = peer.Notice is { HasFailed: true } notice ? notice with { HasFailed = false } : peer.Notice,
+    };
+}
