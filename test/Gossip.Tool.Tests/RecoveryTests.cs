@@ -9,6 +9,41 @@ public sealed class RecoveryTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task Failed_voter_is_removed_and_a_serving_one_is_not()
+    {
+        var directory = Directory.CreateTempSubdirectory("gossip-tool-");
+        try
+        {
+            await using var cluster = new ToolCluster();
+            await cluster.InitializeAsync();
+            var third = await GossipNode.StartAsync(
+                new GossipOptions
+                {
+                    ClusterName = cluster.Name,
+                    BindAddress = "127.0.0.1:0",
+                    Seeds = { cluster.Seed },
+                    Table = new TableOptions { Founding = TableFounding.Never, DataDirectory = directory.FullName },
+                },
+                cancellationToken: Token);
+            await Awaiting.UntilAsync(async () => (await third.GetTableStatusAsync(Token)).IsVoter);
+            var serving = await cluster.RunAsync("table", "remove", third.Id.Prefix);
+            await third.RuntimeOrNull!.DisposeAsync();
+            await cluster.First.WaitForViewAsync(view => view.Find(third.Id)!.State == MemberState.Dead, Token).InTime();
+
+            var removed = await cluster.RunAsync("table", "remove", third.Id.Prefix);
+
+            Assert.True(serving.ExitCode == ExitCode.Failed, serving.ToString());
+            Assert.True(removed.ExitCode == ExitCode.Success, removed.ToString());
+            await Awaiting.UntilAsync(async () => (await cluster.First.GetTableStatusAsync(Token)).Acceptors.Length == 1);
+            Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("table", "remove", "nobody")).ExitCode);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
     public async Task Death_is_explained_and_the_table_recovered()
     {
         await using var cluster = new ToolCluster();

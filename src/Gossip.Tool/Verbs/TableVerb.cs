@@ -14,7 +14,7 @@ internal static class TableVerb
 
     public static Command Create() => new Verb("table", "Show the cluster's table and its voters.")
     {
-        Status(), Rows(), Recover(),
+        Status(), Rows(), Remove(), Recover(),
     };
 
     private static Verb Status()
@@ -38,7 +38,7 @@ internal static class TableVerb
             {
                 if (call.Get(locksOption))
                 {
-                    // Locks and the store have their own voters, which a node discovers only when it first uses a lock or the store.
+                    // A node discovers the voters of the locks and the store only when it first uses a lock or the store.
                     await node.Locks.ListAsync(cancellationToken: call.Token);
                 }
                 else
@@ -79,6 +79,34 @@ internal static class TableVerb
                 new("HEARTBEAT", static row => row.Heartbeat?.ToString("u", CultureInfo.InvariantCulture)),
                 new("FINAL", static row => row.IsTerminal ? "yes" : ""),
                 new("VALUE", static row => row.Value));
+            return ExitCode.Success;
+        }
+    }
+
+    private static Verb Remove()
+    {
+        var voter = new Argument<string>("VOTER") { Description = "The voter's id or its first digits, as 'gossip table status' shows them" };
+        return new Verb("remove", "Remove a failed voter of the table and the locks, even without a replacement.", RunAsync, "gossip table remove 8b1c")
+        {
+            voter,
+        };
+
+        async Task<int> RunAsync(Call call)
+        {
+            var node = await call.JoinForTableAsync();
+            await node.Table.ReadAllAsync(call.Token);
+            await node.Locks.ListAsync(cancellationToken: call.Token); // discovers the voters of the locks and the store, if they exist
+            var status = await node.GetTableStatusAsync(call.Token);
+            var matches = status.Acceptors.Concat(status.Coordination?.Acceptors ?? []).Select(static seat => seat.Node).Distinct()
+                .Where(id => $"{id}".StartsWith(call.Get(voter), StringComparison.OrdinalIgnoreCase)).ToList();
+            if (matches is not [var removed])
+            {
+                throw new ToolException(
+                    ExitCode.Usage, $"'{call.Get(voter)}' matches {(matches.Count == 0 ? "no voter" : "several voters")}. 'gossip table status' lists them.");
+            }
+
+            await node.RemoveVoterAsync(removed, call.Token);
+            call.Output.Line(new { Node = removed }, $"Node {removed.Prefix} is no longer a voter.");
             return ExitCode.Success;
         }
     }
@@ -173,7 +201,7 @@ internal static class TableVerb
         }
     }
 
-    private static Option<bool> LocksOption() => new("--locks") { Description = "Act on the locks and the store, which have their own voters" };
+    private static Option<bool> LocksOption() => new("--locks") { Description = "Act on the locks and the store instead of the table" };
 
     /// <summary>Formats a value as text if it is valid UTF-8, otherwise as base64.</summary>
     private static string FormatValue(ReadOnlySpan<byte> value) => Utf8.IsValid(value) ? Encoding.UTF8.GetString(value) : Convert.ToBase64String(value);
