@@ -18,7 +18,8 @@ internal static class CoordinationWatch
             await Task.Delay(RetryDelay, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
 
-        await foreach (var state in node.Coordination.WatchAsync(cancellationToken).ConfigureAwait(false))
+        var coordination = await node.GetCoordinationAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (var state in coordination.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
             yield return state;
         }
@@ -28,7 +29,7 @@ internal static class CoordinationWatch
     {
         try
         {
-            await node.Coordination.ReadAsync(cancellationToken).ConfigureAwait(false);
+            await node.ReadAsync(cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (CoordinationUnavailableException)

@@ -50,10 +50,12 @@ internal interface IHeldLock
     long Token { get; }
 
     /// <summary>
-    /// Cancelled when the lock is released or lost. That happens before another node can acquire the lock, unless this process is paused or its timer fires
-    /// late.
+    /// The token for users. Cancelled when the lock is released or lost, before another node can acquire it, unless this process is paused.
     /// </summary>
     CancellationToken Lost { get; }
+
+    /// <summary>Cancelled with <see cref="Lost"/>, but never delayed by a user's callback. Its callbacks run on the pump, and must not block.</summary>
+    CancellationToken Ended { get; }
 
     /// <summary>Whether the node holds the lock now. Each call reads the clocks, because the timer that cancels <see cref="Lost"/> can fire late.</summary>
     bool IsHeld { get; }

@@ -4,11 +4,37 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Hosting;
 
 /// <summary>A marker service. If it is registered, the host does not start and stop the node: another component, such as an Orleans silo, does.</summary>
+/// <param name="startAsync">Starts the node before that component has started. Null if the component cannot do that.</param>
 /// <param name="stopAsync">Stops that component. Null if the component never has to stop before the host's web server.</param>
-internal sealed class ExternalLifecycle(Func<IServiceProvider, CancellationToken, Task>? stopAsync)
+internal sealed class ExternalLifecycle(
+    Func<IServiceProvider, CancellationToken, Task>? startAsync, Func<IServiceProvider, CancellationToken, Task>? stopAsync)
 {
+    public Task StartAsync(IServiceProvider services, CancellationToken cancellationToken) =>
+        startAsync?.Invoke(services, cancellationToken) ?? Task.CompletedTask;
+
     public Task StopAsync(IServiceProvider services, CancellationToken cancellationToken) =>
         stopAsync?.Invoke(services, cancellationToken) ?? Task.CompletedTask;
+}
+
+/// <summary>Starts the node once, for the host or for an earlier use of locks or the store, such as a migration before <c>Run</c>.</summary>
+internal sealed class HostedStart(GossipNode node)
+{
+    private readonly Lock _gate = new();
+    private Task? _start;
+
+    /// <summary>Starts the node, or waits for the start that has begun. A start that failed before it opened the port is tried again.</summary>
+    public Task RunAsync(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            if (_start is null || (_start.IsCompleted && node.State == GossipNodeState.Created))
+            {
+                return _start = node.StartAsync(cancellationToken);
+            }
+
+            return _start.WaitAsync(cancellationToken);
+        }
+    }
 }
 
 /// <summary>Starts and stops the node with the host, unless another component does.</summary>
@@ -37,7 +63,8 @@ internal sealed class GossipHostedService : IHostedLifecycleService
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken) => _node?.StartAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        OwnsNode ? _services.GetRequiredService<HostedStart>().RunAsync(cancellationToken) : Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

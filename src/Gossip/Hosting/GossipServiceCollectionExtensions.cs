@@ -61,7 +61,7 @@ public static class GossipServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         AddNode(services, configure);
-        services.TryAddSingleton(new ExternalLifecycle(stopAsync: null));
+        services.TryAddSingleton(new ExternalLifecycle(startAsync: null, stopAsync: null));
         return services;
     }
 
@@ -81,9 +81,29 @@ public static class GossipServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(stopAsync);
         AddNode(services, configure: null);
-        services.Replace(ServiceDescriptor.Singleton(new ExternalLifecycle(stopAsync)));
-        services.AddHostedService<GossipHostedService>();
-        return services;
+        services.Replace(ServiceDescriptor.Singleton(new ExternalLifecycle(startAsync: null, stopAsync)));
+        return services.AddHostedService<GossipHostedService>();
+    }
+
+    /// <summary>
+    /// Adds the same services as <see cref="AddGossip"/>, for a component that starts and stops the node itself. This overload lets the application use locks
+    /// and the store before that component has started.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="startAsync">Starts the node, or waits for the start that has begun. Its token must cancel only the wait.</param>
+    /// <param name="stopAsync">Stops the component, as in the other overload. Null if the component never has to stop before the web server.</param>
+    /// <returns>The service collection.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)] // for libraries; applications need AddGossip
+    public static IServiceCollection AddGossipNode(
+        this IServiceCollection services,
+        Func<IServiceProvider, CancellationToken, Task> startAsync,
+        Func<IServiceProvider, CancellationToken, Task>? stopAsync)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(startAsync);
+        AddNode(services, configure: null);
+        services.Replace(ServiceDescriptor.Singleton(new ExternalLifecycle(startAsync, stopAsync)));
+        return stopAsync is null ? services : services.AddHostedService<GossipHostedService>();
     }
 
     /// <summary>
@@ -137,7 +157,12 @@ public static class GossipServiceCollectionExtensions
                 provider.GetRequiredService<IOptions<GossipOptions>>().Value,
                 provider.GetService<ILoggerFactory>(),
                 TimeProvider.System, // not the registered TimeProvider, which the application's tests may have frozen
-                provider.GetService<IMeterFactory>());
+                provider.GetService<IMeterFactory>())
+            {
+                // A caller's token cancels only its wait, because the host needs the node afterwards.
+                StartOnDemand = cancellationToken => provider.GetService<ExternalLifecycle>()?.StartAsync(provider, cancellationToken)
+                    ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
+            };
             foreach (var handler in provider.GetServices<ScopedHandler>())
             {
                 handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());
@@ -145,6 +170,7 @@ public static class GossipServiceCollectionExtensions
 
             return node;
         });
+        services.AddSingleton(provider => new HostedStart(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Messages);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Topics);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Streams);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Gossip.Primitives;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace Gossip.Hosting;
@@ -38,13 +39,13 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
             : WriteAsync(key, value, options.SlidingExpiration ?? default, absoluteExpiration.UtcTicks, ifVersion: null, token);
     }
 
-    public byte[]? Get(string key) => Task.Run(() => GetAsync(key)).GetAwaiter().GetResult();
+    public byte[]? Get(string key) => BlockingCall.Run(() => GetAsync(key));
 
-    public void Refresh(string key) => Task.Run(() => RefreshAsync(key)).GetAwaiter().GetResult();
+    public void Refresh(string key) => BlockingCall.Run(() => RefreshAsync(key));
 
-    public void Remove(string key) => Task.Run(() => RemoveAsync(key)).GetAwaiter().GetResult();
+    public void Remove(string key) => BlockingCall.Run(() => RemoveAsync(key));
 
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Task.Run(() => SetAsync(key, value, options)).GetAwaiter().GetResult();
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => BlockingCall.Run(() => SetAsync(key, value, options));
 
     private static string GetStoreKey(string key) => Prefix + (key ?? throw new ArgumentNullException(nameof(key)));
 

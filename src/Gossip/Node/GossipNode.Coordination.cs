@@ -1,4 +1,5 @@
 using Gossip.Coordination;
+using Gossip.Primitives;
 
 namespace Gossip;
 
@@ -14,7 +15,20 @@ public sealed partial class GossipNode : ICoordinationNode
     /// <summary>Gets the small key-value store that all nodes share. It requires <see cref="GossipOptions.Table"/>.</summary>
     public GossipStore Store { get; }
 
-    ICoordination ICoordinationNode.Coordination => Coordination;
+    /// <summary>Starts the node on behalf of its host, if locks or the store are used before the host has done so. Null for a node without a host.</summary>
+    internal Func<CancellationToken, Task>? StartOnDemand { get; init; }
+
+    Scheduler ICoordinationNode.Scheduler => Scheduler.For(_time);
+
+    async ValueTask<ICoordination> ICoordinationNode.GetCoordinationAsync(CancellationToken cancellationToken)
+    {
+        if (_state is GossipNodeState.Created or GossipNodeState.Starting && StartOnDemand is not null)
+        {
+            await (_options.Table is null ? throw CreateNoTableException() : StartOnDemand(cancellationToken)).ConfigureAwait(false);
+        }
+
+        return Coordination;
+    }
 
     Task<ClusterView> ICoordinationNode.WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
         WaitForViewAsync(view => view.Version > 0 && condition(view), cancellationToken); // skips the initial view, which exists before the table is open
@@ -24,7 +38,8 @@ public sealed partial class GossipNode : ICoordinationNode
     /// <summary>The cluster's locks and key-value store. The first use by any node creates the lock store that holds them.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
-    internal ICoordination Coordination => Runtime.Coordination ?? throw CreateNoTableException();
+    internal ICoordination Coordination => Runtime.Coordination
+        ?? throw (_options.Table is null ? CreateNoTableException() : new GossipStateException("This operation", _state));
 
     /// <summary>
     /// Gets the operator functions that make <see cref="Locks"/> and <see cref="Store"/> usable again after a majority of their voters is lost.

@@ -15,6 +15,9 @@ public sealed partial class GossipNode
     /// </summary>
     private const double DrainShare = 0.8;
 
+    /// <summary>The fraction of the stop timeout that work with a lock has for ending. It includes <see cref="DrainShare"/>.</summary>
+    private const double LockShare = 0.9;
+
     /// <summary>
     /// Creates a node without starting it, so that handlers can be added before the first message arrives. To start it, call
     /// <see cref="StartAsync(CancellationToken)"/>.
@@ -105,6 +108,7 @@ public sealed partial class GossipNode
     /// <summary>
     /// Leaves the cluster without stopping the node. The other members see the node as left rather than dead. Call <see cref="JoinAsync"/> to join again.
     /// </summary>
+    /// <remarks>Leaders' work and locks end first, as in <see cref="StopAsync"/>.</remarks>
     /// <param name="cancellationToken">Cancels the wait for the other members. The node leaves regardless.</param>
     /// <returns>A task that completes when the other members have been informed.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
@@ -123,8 +127,8 @@ public sealed partial class GossipNode
             using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
             using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, _time);
             using var handover = CancellationTokenSource.CreateLinkedTokenSource(wait.Token, stopTimeout.Token);
-            await Runtime.LeaveTableAsync(handover.Token).ConfigureAwait(false);
-            await Runtime.ReleaseLocksAsync(handover.Token).ConfigureAwait(false);
+            await Task.WhenAll(EndLockWorkAsync(Runtime, Task.CompletedTask, handover.Token), Runtime.LeaveTableAsync(handover.Token)).ConfigureAwait(false);
+            await Runtime.CloseLeaseAsync(handover.Token).ConfigureAwait(false);
             await Runtime.LeaveAsync(wait.Token).ConfigureAwait(false);
         }
         finally
@@ -137,7 +141,10 @@ public sealed partial class GossipNode
     /// Stops the node within <see cref="GossipOptions.StopTimeout"/>. The node stops accepting work, drains handlers, streams and reliable messages, leaves
     /// the cluster, and closes its connections. Unfinished work is reported as timed out or aborted.
     /// </summary>
-    /// <remarks>A second call waits for the first. If one of this node's handlers calls this method, the shutdown does not wait for that handler.</remarks>
+    /// <remarks>
+    /// The node cancels its leaders' work and the tokens of its locks, and waits until they are released. A lock that is still in use at the time limit is left
+    /// to expire. A second call waits for the first. If one of this node's handlers calls this method, the shutdown does not wait for that handler.
+    /// </remarks>
     /// <param name="cancellationToken">Cuts the shutdown short, as if its time limit had passed.</param>
     /// <returns>A task that completes when everything is closed.</returns>
     public async Task StopAsync(CancellationToken cancellationToken = default)
@@ -267,6 +274,9 @@ public sealed partial class GossipNode
     {
         using var drainTimeout = new CancellationTokenSource(_options.StopTimeout * DrainShare, _time);
         using var drain = CancellationTokenSource.CreateLinkedTokenSource(drainTimeout.Token, cancellationToken);
+        using var lockTimeout = new CancellationTokenSource(_options.StopTimeout * LockShare, _time);
+        using var lockWork = CancellationTokenSource.CreateLinkedTokenSource(lockTimeout.Token, cancellationToken);
+        using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, _time);
         var shouldLeave = !hasLeft && runtime.PumpFailure is null;
         try
         {
@@ -275,15 +285,16 @@ public sealed partial class GossipNode
                 await runtime.AnnounceLeavingAsync(CancellationToken.None).ConfigureAwait(false);
             }
 
+            var handlers = Task.WhenAll(Messages.DrainAsync(drain.Token), Streams.DrainAsync(drain.Token));
             await Task.WhenAll(
-                Messages.DrainAsync(drain.Token),
-                Streams.DrainAsync(drain.Token),
+                handlers,
+                shouldLeave ? EndLockWorkAsync(runtime, handlers, lockWork.Token) : Task.CompletedTask,
                 shouldLeave ? runtime.LeaveTableAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
             if (shouldLeave)
             {
                 using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), _time);
-                using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, cancellationToken);
-                await runtime.ReleaseLocksAsync(leaving.Token).ConfigureAwait(false);
+                using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
+                await runtime.CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
                 await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
             }
         }
@@ -295,6 +306,13 @@ public sealed partial class GossipNode
         {
             // The node's protocol loop (the pump) failed and has already logged the reason.
         }
+    }
+
+    /// <summary>Ends the work that holds locks. Leaders and handlers come first, because their work may need other locks in order to finish.</summary>
+    private async Task EndLockWorkAsync(NodeRuntime runtime, Task handlers, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(Locks.EndLeadershipsAsync(), handlers).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await runtime.DrainLocksAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Checks that the node may join. A node that left gets a new generation.</summary>

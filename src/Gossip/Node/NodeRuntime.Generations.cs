@@ -24,8 +24,11 @@ internal sealed partial class NodeRuntime
         Table?.Agreement.LeaveAsync(cancellationToken) ?? Task.CompletedTask,
         Coordination?.Host?.Agreement.LeaveAsync(cancellationToken) ?? Task.CompletedTask);
 
-    /// <summary>Releases the node's locks. Called before the node leaves, after the application's work has finished.</summary>
-    public Task ReleaseLocksAsync(CancellationToken cancellationToken) => Coordination?.Host?.CloseAsync(cancellationToken) ?? Task.CompletedTask;
+    /// <summary>Cancels the tokens of the node's locks, and waits until the application has released them. Cancelling the wait is no error.</summary>
+    public Task DrainLocksAsync(CancellationToken cancellationToken) => Coordination?.Host?.DrainAsync(cancellationToken) ?? Task.CompletedTask;
+
+    /// <summary>Ends the node's lease, unless a lock is still in use. Called before the node leaves.</summary>
+    public Task CloseLeaseAsync(CancellationToken cancellationToken) => Coordination?.Host?.CloseAsync(cancellationToken) ?? Task.CompletedTask;
 
     private async Task JoinSeedsAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Agreement;
 using Gossip.Engine;
+using Gossip.Primitives;
 
 namespace Gossip.Tables;
 
@@ -204,7 +205,7 @@ internal sealed partial class TableClient : ITableClient
             shouldYield = _writes.Leave(expected.Stamp, currentStamp);
         }
 
-        if (shouldYield)
+        if (shouldYield && Strand.OfCall is null)
         {
             await Task.Yield();
         }

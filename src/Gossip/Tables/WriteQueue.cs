@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Tables;
 
 /// <summary>
@@ -120,6 +122,7 @@ internal sealed class WriteQueue
     /// </summary>
     private sealed class Entry : TaskCompletionSource<bool>, IThreadPoolWorkItem
     {
+        private readonly Strand? _strand = Strand.OfCall;
         private int _isClaimed;
         private bool _isAtHead;
 
@@ -132,7 +135,7 @@ internal sealed class WriteQueue
             }
 
             _isAtHead = isAtHead;
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Strand.ContinueCall(_strand, this);
             return true;
         }
 

@@ -23,6 +23,9 @@ internal sealed partial class GossipGatewayListProvider(
 
     public bool IsUpdatable => true;
 
+    /// <inheritdoc cref="NodeStart.WaitAsync"/>
+    public Task StartNodeAsync(CancellationToken cancellationToken) => _start.WaitAsync(cancellationToken);
+
     public Task InitializeGatewayListProvider() => InitializeGatewayListProviderAsync(CancellationToken.None);
 
     public Task<IList<Uri>> GetGateways() => GetGatewaysAsync(CancellationToken.None);

@@ -29,7 +29,9 @@ public static class GossipSiloBuilderExtensions
             return builder;
         }
 
-        services.AddGossipNode(static (provider, cancellationToken) => provider.GetRequiredService<Silo>().StopAsync(cancellationToken));
+        services.AddGossipNode(
+            static (provider, cancellationToken) => provider.GetRequiredService<SiloNode>().StartAsync(cancellationToken),
+            static (provider, cancellationToken) => provider.GetRequiredService<Silo>().StopAsync(cancellationToken));
         services.AddSingleton<SiloNode>();
         services.AddSingleton<GossipMembershipTable>();
         services.AddSingleton<IMembershipTable>(static provider => provider.GetRequiredService<GossipMembershipTable>());

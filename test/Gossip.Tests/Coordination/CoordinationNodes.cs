@@ -84,7 +84,8 @@ internal sealed class CoordinationNodes : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Cluster.DisposeAsync();
+        // Many tests end with locks held, which an orderly stop would wait for.
+        await Task.WhenAll(Cluster.Nodes.Select(static node => node.StopAsync(new CancellationToken(canceled: true))));
         if (_directory is not null)
         {
             Directory.Delete(_directory, recursive: true);

@@ -41,18 +41,6 @@ public sealed class LockHostingTests
     }
 
     [Fact]
-    public async Task Lock_of_a_node_that_stops_goes_to_the_next_in_line_at_once()
-    {
-        await using var nodes = await CoordinationNodes.StartAsync();
-        var first = await CoordinationNodes.LockAsync(nodes[0]);
-        var waiting = CoordinationNodes.LockAsync(nodes[1]);
-        await Awaiting.UntilAsync(async () => (await nodes[1].Coordination.ReadAsync(Token)).Locks.HasWaiting);
-        await nodes[0].StopAsync(Token);
-        Assert.True(first.Lost.IsCancellationRequested);
-        await waiting.WaitAsync(TimeSpan.FromSeconds(2), Token);
-    }
-
-    [Fact]
     public async Task Client_takes_a_lock_and_waits_for_one()
     {
         await using var nodes = await CoordinationNodes.StartAsync();

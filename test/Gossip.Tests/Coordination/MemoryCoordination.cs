@@ -152,6 +152,8 @@ internal sealed class MemoryNode : ICoordination
 
         public CancellationToken Lost => _lost.Token;
 
+        public CancellationToken Ended => _lost.Token;
+
         public bool IsHeld => !_lost.IsCancellationRequested && _cluster.State.Locks.IsInUse(Token);
 
         public void Expire() => _lost.Cancel();

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Coordination;
 using Gossip.Node;
+using Gossip.Primitives;
 
 namespace Gossip.Tests.Coordination;
 
@@ -28,7 +29,9 @@ internal sealed class MemoryUser : ICoordinationNode
     /// <summary>How many calls fail because no majority answers.</summary>
     public int Failures { get; set; }
 
-    public ICoordination Coordination => Failures-- > 0 ? throw new CoordinationUnavailableException("No majority answers.", mayHaveHappened: false) : Node;
+    public GossipNodeState State => GossipNodeState.Running;
+
+    public Scheduler Scheduler => Scheduler.For(TimeProvider.System);
 
     /// <summary>What was reported to hooks.</summary>
     public ConcurrentQueue<NodeEvent> Events { get; } = [];
@@ -39,6 +42,9 @@ internal sealed class MemoryUser : ICoordinationNode
         var member = new ClusterMember { Instance = default, Address = new IPEndPoint(IPAddress.Loopback, 1), State = MemberState.Alive, Incarnation = 0, IsLocal = true, Tags = [.. tags] };
         _views.Publish(new ClusterView(_views.Current.Version + 1, member, [member]));
     }
+
+    public ValueTask<ICoordination> GetCoordinationAsync(CancellationToken cancellationToken) =>
+        Failures-- > 0 ? throw new CoordinationUnavailableException("No majority answers.", mayHaveHappened: false) : new(Node);
 
     public void Report(NodeEvent nodeEvent) => Events.Enqueue(nodeEvent);
 

@@ -32,6 +32,25 @@ public sealed class LeaderOnSiloTests
         Assert.True(await endedAsLeader.Task.WaitAsync(Patience, Token));
     }
 
+    [Fact]
+    public async Task Lock_is_taken_before_the_silo_starts()
+    {
+        var ports = FreePorts.Find(2);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1])
+            .UseGossipClustering(static (GossipClusteringOptions options) => options.BindAddress = "127.0.0.1:0"));
+        using var host = builder.Build();
+
+        await using (var migration = await host.Services.GetRequiredService<GossipLocks>().AcquireAsync("migration", cancellationToken: Token))
+        {
+            await host.StartAsync(Token);
+            await migration.ConfirmAsync(Token);
+        }
+
+        Assert.Equal(7, await host.Services.GetRequiredService<IGrainFactory>().GetGrain<IEchoGrain>(7).EchoAsync(7));
+        await host.StopAsync(Token);
+    }
+
     private sealed class Job(GossipLock leadership, TaskCompletionSource began, TaskCompletionSource<bool> endedAsLeader) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -43,14 +43,7 @@ internal sealed class PendingCall(bool isChange) : IThreadPoolWorkItem
     {
         (Diagnosis, SupersedingTableDescription) = (diagnosis, supersedingTableDescription);
         Volatile.Write(ref _result, result);
-        if (_strand is null)
-        {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        }
-        else
-        {
-            _strand.Post(this);
-        }
+        Strand.ContinueCall(_strand, this);
     }
 
     void IThreadPoolWorkItem.Execute() => _completion.TrySetResult(_result!);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 
 namespace Gossip.Coordination;
 
@@ -8,6 +9,10 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
 {
     /// <summary>This node's current terms as leader, by election name.</summary>
     private readonly ConcurrentDictionary<string, Term> _terms = new(StringComparer.Ordinal);
+
+    /// <summary>All unfinished terms, including those that still wait for their lock.</summary>
+    private readonly HashSet<Term> _unfinished = [];
+    private readonly Lock _gate = new();
 
     /// <summary>
     /// Runs the work whenever this node is the leader. Rejoins the election after each loss of leadership, until the work finishes on its own.
@@ -19,7 +24,7 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
         {
             cancellationToken.ThrowIfCancellationRequested(); // in the previous iteration, cancelled work may have returned without throwing
             await node.WaitForViewAsync(MayLead, cancellationToken).ConfigureAwait(false);
-            var term = new Term();
+            var term = BeginTerm();
             using var termCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Ended);
             var eligibilityWatch = candidates is null
                 ? Task.CompletedTask
@@ -35,7 +40,7 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
             }
             finally
             {
-                term.End();
+                Finish(term);
                 await eligibilityWatch.ConfigureAwait(false);
             }
         }
@@ -46,10 +51,50 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
 
     public bool HandOver(string name, NodeId next) => _terms.TryGetValue(name, out var term) && term.End(next);
 
+    /// <summary>Cancels the work of all leaders on a node that is stopping or leaving. Completes when that work has ended and its locks are released.</summary>
+    public Task EndAllAsync()
+    {
+        lock (_gate)
+        {
+            foreach (var term in _unfinished)
+            {
+                term.End();
+            }
+
+            return Task.WhenAll(_unfinished.Select(static term => term.Finished.Task));
+        }
+    }
+
+    private Term BeginTerm()
+    {
+        lock (_gate)
+        {
+            if (node.State is var state and (GossipNodeState.Left or GossipNodeState.Stopping or GossipNodeState.Stopped))
+            {
+                throw new GossipStateException(nameof(GossipLocks.LeadAsync), state);
+            }
+
+            var term = new Term(node.Scheduler);
+            _unfinished.Add(term);
+            return term;
+        }
+    }
+
+    private void Finish(Term term)
+    {
+        lock (_gate)
+        {
+            _unfinished.Remove(term);
+        }
+
+        term.End();
+        term.Finished.SetResult();
+    }
+
     private async Task<bool> LeadOnceAsync(string name, Func<GossipLock, CancellationToken, Task> work, Term term, CancellationToken cancellationToken)
     {
         var held = (await usage.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
-        held.Lost.UnsafeRegister(static term => ((Term)term!).End(), term);
+        held.Ended.UnsafeRegister(static term => ((Term)term!).End(), term);
         _terms[name] = term;
         try
         {
@@ -68,7 +113,7 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
         }
 
         // The cancellation tokens are not cancelled atomically, so the work may react to one before the others are cancelled. Check them all.
-        bool HasEnded() => cancellationToken.IsCancellationRequested || term.Ended.IsCancellationRequested || !held.IsHeld;
+        bool HasEnded() => cancellationToken.IsCancellationRequested || term.HasEnded || !held.IsHeld;
     }
 
     private static async Task EndTermWhenIneligibleAsync(Term term, Task becameIneligible)
@@ -89,6 +134,8 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
 
         public CancellationToken Lost => held.Lost;
 
+        public CancellationToken Ended => held.Ended;
+
         public bool IsHeld => held.IsHeld;
 
         public ValueTask ConfirmAsync(CancellationToken cancellationToken) => held.ConfirmAsync(cancellationToken);
@@ -102,12 +149,19 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
 
     /// <summary>One attempt to lead: the wait for the lock, and the period of leadership that follows.</summary>
     [SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release.")]
-    private sealed class Term
+    private sealed class Term(Scheduler scheduler)
     {
         private readonly CancellationTokenSource _cancellation = new();
+        private volatile bool _hasEnded;
 
         /// <summary>Cancelled when the work has to end.</summary>
         public CancellationToken Ended => _cancellation.Token;
+
+        /// <summary>Whether the term has ended. <see cref="Ended"/> shows that a moment later.</summary>
+        public bool HasEnded => _hasEnded;
+
+        /// <summary>Completes when the work has ended and the lock is released.</summary>
+        public TaskCompletionSource Finished { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>The node that leads next, if the user chose one.</summary>
         public NodeId Next { get; private set; }
@@ -117,13 +171,13 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
         {
             lock (_cancellation)
             {
-                if (_cancellation.IsCancellationRequested)
+                if (_hasEnded)
                 {
                     return false;
                 }
 
-                Next = next;
-                _ = _cancellation.CancelAsync();
+                (Next, _hasEnded) = (next, true);
+                scheduler.Cancel(_cancellation);
                 return true;
             }
         }

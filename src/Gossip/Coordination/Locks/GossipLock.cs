@@ -9,7 +9,7 @@ namespace Gossip;
 /// await SendBillsAsync(billing.Lost);
 /// </code>
 /// </example>
-public sealed class GossipLock : IAsyncDisposable
+public sealed class GossipLock : IAsyncDisposable, IDisposable
 {
     private readonly IHeldLock _held;
 
@@ -27,7 +27,8 @@ public sealed class GossipLock : IAsyncDisposable
     /// <summary>
     /// Gets a cancellation token that is cancelled when the lock is released or lost. The lock is lost if no majority of the voters (the nodes that keep the
     /// locks) confirms a renewal in time. The token is then cancelled before another node can acquire the lock, unless this process is paused (see
-    /// <see cref="IsHeld"/>). Pass the token to all work that needs the lock.
+    /// <see cref="IsHeld"/>). The token is also cancelled when the node stops or leaves, which then waits until the lock is disposed. Pass the token to all
+    /// work that needs the lock.
     /// </summary>
     public CancellationToken Lost => _held.Lost;
 
@@ -49,4 +50,7 @@ public sealed class GossipLock : IAsyncDisposable
     /// <summary>Releases the lock. See <see cref="ReleaseAsync"/>.</summary>
     /// <returns>A task that completes at once.</returns>
     public ValueTask DisposeAsync() => _held.ReleaseAsync();
+
+    /// <summary>Releases the lock. See <see cref="ReleaseAsync"/>.</summary>
+    public void Dispose() => _ = ReleaseAsync();
 }

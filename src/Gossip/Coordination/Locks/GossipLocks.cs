@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Coordination;
+using Gossip.Primitives;
 
 namespace Gossip;
 
@@ -78,10 +79,18 @@ public sealed class GossipLocks
         return held is null ? null : new GossipLock(held);
     }
 
+    /// <summary>
+    /// Acquires a lock as <see cref="TryAcquireAsync"/> does, and blocks the calling thread meanwhile. Unlike a blocking wait for that method, it also works
+    /// while the thread pool is starved.
+    /// </summary>
+    /// <inheritdoc cref="TryAcquireAsync"/>
+    public GossipLock? TryAcquire(string name, TimeSpan timeout = default, LockOptions? options = null, CancellationToken cancellationToken = default) =>
+        BlockingCall.Run(() => TryAcquireAsync(name, timeout, options, cancellationToken));
+
     /// <summary>Runs work on one node at a time. Call it on all nodes: one leads and runs the work, and the others wait to take over.</summary>
     /// <remarks>
     /// If the node loses leadership, the work's cancellation token is cancelled, and the node waits to be elected again. If the node has not started yet, the
-    /// method waits until it has.
+    /// method waits until it has. When the node stops or leaves, it cancels the work, and stays the leader until the work has ended.
     /// </remarks>
     /// <param name="name">The name of the election. An election is implemented as a lock, so elections and locks share one namespace.</param>
     /// <param name="work">
@@ -94,7 +103,7 @@ public sealed class GossipLocks
     /// A task that completes when the work finishes on its own. If another node is waiting, that node then becomes the leader and runs its work.
     /// </returns>
     /// <exception cref="CoordinationLimitException">The name is too long, or the space that the locks share with the store is full.</exception>
-    /// <exception cref="GossipStateException">The node stopped.</exception>
+    /// <exception cref="GossipStateException">The node stopped or left.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     /// <exception cref="ArgumentException">The name is empty or not valid text.</exception>
     public Task LeadAsync(
@@ -127,7 +136,7 @@ public sealed class GossipLocks
     public async Task<LockHolder?> FindAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return HoldersOf(await _node.Coordination.ReadAsync(cancellationToken).ConfigureAwait(false), name).FirstOrDefault();
+        return HoldersOf(await _node.ReadAsync(cancellationToken).ConfigureAwait(false), name).FirstOrDefault();
     }
 
     /// <summary>Lists the holders of locks. The result includes every change that completed before the call.</summary>
@@ -139,7 +148,7 @@ public sealed class GossipLocks
     public async Task<IReadOnlyList<LockHolder>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var state = await _node.Coordination.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var state = await _node.ReadAsync(cancellationToken).ConfigureAwait(false);
         return [.. state.Locks.Locks.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).SelectMany(name => HoldersOf(state, name))];
     }
 
@@ -166,6 +175,9 @@ public sealed class GossipLocks
             }
         }
     }
+
+    /// <inheritdoc cref="Elections.EndAllAsync"/>
+    internal Task EndLeadershipsAsync() => _elections.EndAllAsync();
 
     private static IEnumerable<LockHolder> HoldersOf(CoordinationState state, string name) =>
         state.FindLock(name)?.Holders.Select(holder => (holder.Key, holder.Value, Lease: state.FindLease(holder.Value.Lease)!))

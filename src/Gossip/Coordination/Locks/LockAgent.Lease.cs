@@ -74,6 +74,13 @@ internal sealed partial class LockAgent
         }
     }
 
+    /// <summary>Stops renewing the lease without ending it. Other nodes get its locks when it has expired.</summary>
+    public void Abandon(in Moment now)
+    {
+        EndLease();
+        Update(now);
+    }
+
     private void CheckLease(in Moment now)
     {
         CheckExpiry(now);

@@ -30,7 +30,8 @@ internal sealed class LockUsage(ICoordinationNode node)
         Interlocked.Increment(ref _waiting);
         try
         {
-            return await node.Coordination.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false) is { } held
+            var coordination = await node.GetCoordinationAsync(cancellationToken).ConfigureAwait(false);
+            return await coordination.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false) is { } held
                 ? Track(held, TimeProvider.System.GetElapsedTime(start))
                 : null;
         }
@@ -47,7 +48,7 @@ internal sealed class LockUsage(ICoordinationNode node)
         Interlocked.Add(ref _waitedTicks, waited.Ticks);
         node.Report(new LockAcquired(held.Name, held.Token, waited));
         var tracked = new TrackedLock(held, OnEnd);
-        held.Lost.UnsafeRegister(static tracked => ((TrackedLock)tracked!).End(isLost: true), tracked);
+        held.Ended.UnsafeRegister(static tracked => ((TrackedLock)tracked!).End(isLost: true), tracked);
         return tracked;
     }
 
@@ -69,13 +70,15 @@ internal sealed class LockUsage(ICoordinationNode node)
 
         public CancellationToken Lost => held.Lost;
 
+        public CancellationToken Ended => held.Ended;
+
         public bool IsHeld => held.IsHeld;
 
         public ValueTask ConfirmAsync(CancellationToken cancellationToken) => held.ConfirmAsync(cancellationToken);
 
         public ValueTask ReleaseAsync(NodeId next = default)
         {
-            End(isLost: !held.IsHeld); // the caller may notice a loss and release the lock before the Lost callback has run
+            End(isLost: !held.IsHeld); // the caller may notice a loss and release the lock before the Ended callback has run
             return held.ReleaseAsync(next);
         }
 

@@ -45,7 +45,7 @@ public sealed class GossipStore
     public async Task<StoreEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return ToPublicEntry((await _node.Coordination.ReadAsync(cancellationToken).ConfigureAwait(false)).Find(key));
+        return ToPublicEntry((await _node.ReadAsync(cancellationToken).ConfigureAwait(false)).Find(key));
     }
 
     /// <summary>
@@ -60,7 +60,7 @@ public sealed class GossipStore
     public async Task<IReadOnlyList<StoreEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        return [.. (await _node.Coordination.ReadAsync(cancellationToken).ConfigureAwait(false)).List(prefix).Select(entry => ToPublicEntry(entry)!)];
+        return [.. (await _node.ReadAsync(cancellationToken).ConfigureAwait(false)).List(prefix).Select(entry => ToPublicEntry(entry)!)];
     }
 
     /// <summary>Creates or overwrites an entry.</summary>
@@ -196,7 +196,7 @@ public sealed class GossipStore
     private async Task<CoordinationResult?> WriteAsync(StoreTransaction transaction, CancellationToken cancellationToken)
     {
         var write = transaction.Build();
-        var coordination = _node.Coordination;
+        var coordination = await _node.GetCoordinationAsync(cancellationToken).ConfigureAwait(false);
         var result = transaction.HasLostLock
             ? new CoordinationResult(CoordinationOutcome.Ended, 0)
             : await coordination.WriteAsync(write, cancellationToken).ConfigureAwait(false);

@@ -25,7 +25,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     {
         (_time, _operationTimeout, LeaseTime) = (hosting.Time, hosting.Options.Table!.OperationTimeout, leaseTime);
         Agreement = hosting.CreateHost(RegisterRole.Coordination, setup with { Maintenance = _leaseTimers }, store, this);
-        _locks = new NodeLocks(Agreement, Encode, ObserveVersion, leaseTime, _operationTimeout, _time);
+        _locks = new NodeLocks(Agreement, Encode, ObserveVersion, leaseTime, _operationTimeout, _time, hosting.Logger);
         _cleanupTask = CleanUpWhenEndedAsync();
         Agreement.Start();
     }
@@ -89,7 +89,11 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         }
     }
 
-    /// <summary>Releases all locks before the node leaves. If no majority is available, the locks are freed when the lease expires.</summary>
+    /// <inheritdoc cref="NodeLocks.DrainAsync"/>
+    public async Task DrainAsync(CancellationToken cancellationToken) =>
+        await _locks.DrainAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Ends the lease before the node leaves. If a lock is still in use, or no majority is available, the lease is left to expire.</summary>
     public async Task CloseAsync(CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(CloseTimeout, _time);

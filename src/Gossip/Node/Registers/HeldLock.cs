@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Coordination;
+using Gossip.Primitives;
 
 namespace Gossip.Node;
 
@@ -7,21 +8,44 @@ namespace Gossip.Node;
 [SuppressMessage(
     "Reliability",
     "CA1001",
-    Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Users may read its token after the lock has ended.")]
-internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
+    Justification = "The CancellationTokenSources have no timers, so there is nothing to release. Users may read the token after the lock has ended.")]
+internal sealed class HeldLock(NodeLocks owner, string name, Scheduler scheduler) : IHeldLock
 {
     private readonly TaskCompletionSource<LockUpdate> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _lost = new();
+    private readonly CancellationTokenSource _ended = new();
+    private readonly Lock _gate = new();
+    private CancellationTokenSource? _lost; // created on demand, because cancelling it takes another thread
+    private volatile bool _hasEnded;
     private long _token;
     private int _series = -1;
+    private int _isReleased;
 
     public string Name => name;
 
     public long Token => Volatile.Read(ref _token);
 
-    public CancellationToken Lost => _lost.Token;
+    public CancellationToken Ended => _ended.Token;
 
-    public bool IsHeld => !_lost.IsCancellationRequested && owner.IsLeaseValid(Volatile.Read(ref _series));
+    public CancellationToken Lost
+    {
+        get
+        {
+            lock (_gate)
+            {
+                if (_lost is null && _hasEnded)
+                {
+                    return new CancellationToken(canceled: true);
+                }
+
+                _lost ??= new CancellationTokenSource();
+            }
+
+            WaitUntilLostShowsTheEnd();
+            return _lost.Token;
+        }
+    }
+
+    public bool IsHeld => !_hasEnded && owner.IsLeaseValid(Volatile.Read(ref _series));
 
     /// <summary>The number of the request. Accessed only on the lock store's processing loop (its pump).</summary>
     public long RequestId { get; set; }
@@ -33,9 +57,10 @@ internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
 
     public ValueTask ReleaseAsync(NodeId next = default)
     {
-        if (!_lost.IsCancellationRequested)
+        if (Interlocked.Exchange(ref _isReleased, 1) == 0)
         {
             MarkEnded();
+            WaitUntilLostShowsTheEnd();
             owner.Release(this, next);
         }
 
@@ -58,9 +83,36 @@ internal sealed class HeldLock(NodeLocks owner, string name) : IHeldLock
         _answer.TrySetResult(update);
     }
 
-    /// <summary>Fails a request that has not been answered.</summary>
-    public void Fail(Exception error) => _answer.TrySetException(error);
+    /// <summary>Fails a request. Returns false if it has already been answered.</summary>
+    public bool TryFail(Exception error) => _answer.TrySetException(error);
 
-    /// <summary>Marks the lock as lost or released. Users' cancellation callbacks run on other threads, so they cannot block the caller.</summary>
-    public void MarkEnded() => _ = _lost.CancelAsync();
+    /// <summary>Tells the user that the lock has ended, without releasing it. Users' callbacks run on other threads, so they cannot block the caller.</summary>
+    public void MarkEnded()
+    {
+        lock (_gate)
+        {
+            if (_hasEnded)
+            {
+                return;
+            }
+
+            _hasEnded = true;
+        }
+
+        if (_lost is not null)
+        {
+            scheduler.Cancel(_lost);
+        }
+
+        _ended.Cancel();
+    }
+
+    /// <summary>Waits for the thread that cancels <see cref="Lost"/> to begin, which takes microseconds. Does not wait for the token's callbacks.</summary>
+    private void WaitUntilLostShowsTheEnd()
+    {
+        for (var spin = default(SpinWait); _hasEnded && _lost is { IsCancellationRequested: false };)
+        {
+            spin.SpinOnce();
+        }
+    }
 }

@@ -1,6 +1,7 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Primitives;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node;
 
@@ -23,12 +24,15 @@ internal sealed class NodeLocks : IAsyncDisposable
     private readonly LockAgent _agent;
     private readonly Dictionary<long, HeldLock> _locks = [];
     private readonly Dictionary<long, TaskCompletionSource<bool>> _confirmations = [];
+    private readonly Scheduler _scheduler;
+    private readonly ILogger _logger;
     private readonly ITimer _timer;
     private long _armedFor = long.MaxValue;
     private long _lastTicket;
     private long _renewals;
     private int _watchers;
     private bool _isClosed;
+    private TaskCompletionSource? _drained;
     private TaskCompletionSource? _closed;
 
     /// <param name="register">The lock store.</param>
@@ -37,19 +41,21 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// <param name="leaseTime">The duration of the node's lease after a renewal.</param>
     /// <param name="operationTimeout">The timeout of a call to the register.</param>
     /// <param name="time">The clock.</param>
+    /// <param name="logger">The log.</param>
     public NodeLocks(
         AgreementHost register,
         Func<CoordinationChange, byte[]> encode,
         Action<CoordinationResult> onResult,
         TimeSpan leaseTime,
         TimeSpan operationTimeout,
-        TimeProvider time)
+        TimeProvider time,
+        ILogger logger)
     {
         (_register, _encode, _onResult, _operationTimeout) = (register, encode, onResult, operationTimeout);
         var setup = register.Setup;
         _agent = new LockAgent(setup.Self, setup.Address.ToString(), leaseTime, _outbox);
-        _timer = Scheduler.For(time).Time.CreateTimer(
-            static locks => ((NodeLocks)locks!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        (_scheduler, _logger) = (Scheduler.For(time), logger);
+        _timer = _scheduler.Time.CreateTimer(static locks => ((NodeLocks)locks!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The validity of the node's lease; null while it is not known to be valid.</summary>
@@ -68,12 +74,12 @@ internal sealed class NodeLocks : IAsyncDisposable
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var pending = new HeldLock(this, name);
+        var pending = new HeldLock(this, name, _scheduler);
         Post(() =>
         {
             if (_isClosed)
             {
-                pending.Fail(new GossipStateException(OperationName, GossipNodeState.Stopping));
+                pending.TryFail(new GossipStateException(OperationName, GossipNodeState.Stopping));
                 return;
             }
 
@@ -152,29 +158,47 @@ internal sealed class NodeLocks : IAsyncDisposable
     }
 
     /// <summary>
-    /// Releases all locks before the node leaves, so that other nodes can acquire them immediately. This node cannot acquire locks again until
-    /// <see cref="Reopen"/> is called.
+    /// Fails the waiting requests, cancels the tokens of the held locks, and waits until their users have released them. This node cannot acquire locks again
+    /// until <see cref="Reopen"/> is called.
+    /// </summary>
+    public Task DrainAsync(CancellationToken cancellationToken)
+    {
+        var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() =>
+        {
+            _drained = drained;
+            EndRequests();
+        });
+        return _register.WaitAsync(drained.Task, cancellationToken);
+    }
+
+    /// <summary>
+    /// Ends the lease before the node leaves. If a lock is still in use, only stops renewing the lease, because the lock's next holder would begin while the
+    /// work here still runs.
     /// </summary>
     public async Task CloseAsync(CancellationToken cancellationToken)
     {
         var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
-            (_isClosed, _closed) = (true, closed);
+            _closed = closed;
+            EndRequests();
             var now = _register.Clock.Now;
-            foreach (var (request, held) in _locks)
+            _agent.Watch(now, watches: false);
+            if (_locks.Count == 0)
             {
-                held.MarkEnded();
-                held.Fail(new GossipStateException(OperationName, GossipNodeState.Stopping));
-                _agent.Release(now, request);
+                _agent.Close(now);
+            }
+            else
+            {
+                LockLog.LeftToExpire(_logger, _locks.Count, UntrustedText.Clean(_locks.Values.First().Name));
+                _locks.Clear();
+                _agent.Abandon(now);
             }
 
-            _locks.Clear();
-            _agent.Watch(now, watches: false);
-            _agent.Close(now);
             if (!_outbox.Changes.Exists(static item => item.Change is CloseLease))
             {
-                closed.TrySetResult(); // there was no lease
+                closed.TrySetResult(); // there is nothing to wait for
             }
         });
         await _register.WaitAsync(closed.Task, cancellationToken).ConfigureAwait(false);
@@ -198,6 +222,20 @@ internal sealed class NodeLocks : IAsyncDisposable
         await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
+    private void EndRequests()
+    {
+        _isClosed = true;
+        foreach (var (request, held) in _locks)
+        {
+            held.MarkEnded();
+            if (held.TryFail(new GossipStateException(OperationName, GossipNodeState.Stopping)))
+            {
+                _locks.Remove(request);
+                _agent.Release(_register.Clock.Now, request);
+            }
+        }
+    }
+
     private void Post(Action action) => _register.Post(() =>
     {
         action();
@@ -213,12 +251,24 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// <summary>Processes the agent's outbox. Lock updates come first, so that users learn of a lost lock before another node can acquire it.</summary>
     private void ProcessOutbox()
     {
+        var (lostCount, lostName) = (0, "");
         foreach (var update in _outbox.Updates)
         {
             if (update.Kind == LockUpdateKind.Granted ? _locks.TryGetValue(update.Request, out var held) : _locks.Remove(update.Request, out held))
             {
                 held.OnUpdate(update);
+                (lostCount, lostName) = update.Kind == LockUpdateKind.Lost ? (lostCount + 1, held.Name) : (lostCount, lostName);
             }
+        }
+
+        if (lostCount > 0)
+        {
+            LockLog.Lost(_logger, lostCount, UntrustedText.Clean(lostName));
+        }
+
+        if (_locks.Count == 0)
+        {
+            _drained?.TrySetResult();
         }
 
         foreach (var (ticket, isConfirmed) in _outbox.Confirmed)

@@ -30,6 +30,19 @@ internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
     public static Task ResumeCall(Task task, CancellationToken cancellationToken) =>
         OfCall?.Resume(task, cancellationToken) ?? task.WaitAsync(cancellationToken);
 
+    /// <summary>Runs the item that completes a call: on the call's strand, or through the thread pool's global queue if it has none.</summary>
+    public static void ContinueCall(Strand? strand, IThreadPoolWorkItem completion)
+    {
+        if (strand is null)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(completion, preferLocal: false);
+        }
+        else
+        {
+            strand.Post(completion);
+        }
+    }
+
     /// <summary>Enters a semaphore, and continues on <paramref name="strand"/>, or on the thread pool if that is null.</summary>
     public static async Task EnterAsync(SemaphoreSlim semaphore, Strand? strand, CancellationToken cancellationToken)
     {
@@ -43,7 +56,8 @@ internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
         }
         catch (OperationCanceledException) when (strand is not null)
         {
-            _ = entering.ContinueWith(_ => semaphore.Release(), CancellationToken.None, TaskContinuationOptions.None, Immediately.Instance);
+            // On a worker, because the semaphore loses a release that is made inside another one.
+            _ = entering.ContinueWith(_ => Workers.Queue(() => semaphore.Release()), CancellationToken.None, default, Immediately.Instance);
             throw;
         }
     }

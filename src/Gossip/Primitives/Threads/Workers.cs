@@ -61,9 +61,9 @@ internal static class Workers
         {
             new Thread(Work) { IsBackground = true, Name = "gossip worker" }.UnsafeStart();
         }
-        catch (OutOfMemoryException)
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
-            // The process is at its limit of threads. The next thread that finishes an item takes this one.
+            // The process is out of threads or descriptors. The next thread that finishes an item takes this one.
             lock (Gate)
             {
                 _isThreadComing = false;
