@@ -1,0 +1,84 @@
+using Gossip.Hosting;
+using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
+using Medallion.Threading;
+using Microsoft.Extensions.Caching.Distributed;
+using Xunit;
+
+namespace Gossip.Tests.Coordination;
+
+/// <summary>A whole cluster in a process whose thread pool runs nothing at all.</summary>
+[Slow]
+public sealed class StarvedPoolTests
+{
+    private const string Setting = "GOSSIP_TEST_STARVED_WAY";
+
+    private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(Way.Sockets)]
+    [InlineData(Way.Tls)]
+    public async Task Locks_and_the_cache_work_without_the_thread_pool(Way way)
+    {
+        var (exitCode, output) = await ChildTest.RunAsync(typeof(StarvedPoolTests), nameof(Starved_process), (Setting, $"{way}"));
+        Assert.True(exitCode == 0 && output.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", StringComparison.Ordinal), output);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task Starved_process()
+    {
+        Skipping.Unless(Enum.TryParse<Way>(Environment.GetEnvironmentVariable(Setting), out var way), $"It is a part of another test, which sets {Setting}.");
+        var directory = Directory.CreateTempSubdirectory("gossip-starved-");
+        try
+        {
+            await using var cluster = new LocalCluster(way);
+            for (var i = 0; i < 4; i++)
+            {
+                var table = new TableOptions { LeaseTime = LeaseTime, OperationTimeout = Patience, DataDirectory = Path.Combine(directory.FullName, $"{i}") };
+                table.InitialNodes = i < 3 ? 3 : 0;
+                await cluster.AddAsync(options => (options.Table, options.Profile, options.Client) = (table, GossipProfile.Lan, i == 3));
+            }
+
+            await Task.WhenAll(cluster.Nodes.Select(static node => node.Table.ReadAllAsync(Token)));
+            await StarvedPool.OnOwnThreadAsync(() => UseWhileStarved([.. cluster.Nodes]));
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    private static void UseWhileStarved(GossipNode[] nodes)
+    {
+        using var starved = new StarvedPool();
+        var (ann, bob) = (new GossipLockProvider(nodes[3].Locks), new GossipLockProvider(nodes[1].Locks));
+
+        // The first use: the lock store is created, and its voters open their directories.
+        using (var handle = ann.AcquireLock("job", Patience, Token))
+        {
+            var lost = handle.HandleLostToken;
+            Assert.Null(bob.TryAcquireLock("job", cancellationToken: Token));
+            Assert.Throws<TimeoutException>(() => bob.AcquireLock("job", LeaseTime * 1.5, Token));
+            Assert.False(lost.IsCancellationRequested);
+        }
+
+        using var held = nodes[1].Locks.TryAcquire("job", Patience, cancellationToken: Token)!;
+
+        // More than a socket's buffers take at once.
+        var (cache, value) = (new StoreCache(nodes[2].Store, TimeProvider.System), new byte[60_000]);
+        for (var i = 0; i < 40; i++)
+        {
+            cache.Set($"{i}", value, new DistributedCacheEntryOptions());
+        }
+
+        Assert.Equal(value, new StoreCache(nodes[3].Store, TimeProvider.System).Get("39"));
+        Assert.All(nodes[..3], static node => Assert.Equal(3, node.View.Present.Count()));
+
+        using var derived = CancellationTokenSource.CreateLinkedTokenSource(held.Lost);
+        held.Dispose();
+        Assert.True(derived.Token.WaitHandle.WaitOne(Patience));
+    }
+}
