@@ -29,11 +29,13 @@ internal abstract record CoordinationChange
 /// <param name="Watches">Whether the node is notified when the state of the locks or the store changes.</param>
 internal sealed record OpenLease(NodeInstance Owner, TimeSpan Duration, string Address, bool Watches = false) : CoordinationChange;
 
-/// <summary>
-/// Renews a lease. The state does not change, but a majority must still accept the operation. The result lists the locks that the lease holds.
-/// </summary>
+/// <summary>Renews a lease. The state does not change, but a majority must still accept the operation.</summary>
 /// <param name="Lease">The number of the lease.</param>
-internal sealed record RenewLease(long Lease) : CoordinationChange;
+/// <param name="ListsAfter">
+/// The result lists the locks that the lease holds and was granted after this version. Older library versions ignore it, and list all of the lease's locks.
+/// The voters never replay a renewal, so they need not agree on its result.
+/// </param>
+internal sealed record RenewLease(long Lease, long ListsAfter = 0) : CoordinationChange;
 
 /// <summary>Ends a lease that its node does not need, for example at shutdown. The lease's locks pass immediately to the next waiting requests.</summary>
 /// <param name="Lease">The number of the lease.</param>

@@ -11,7 +11,7 @@ namespace Gossip.Coordination;
 /// </param>
 internal sealed record CoordinationResult(CoordinationOutcome Outcome, long Version, long Number = 0)
 {
-    /// <summary>After a <see cref="RenewLease"/>: the locks that the lease holds.</summary>
+    /// <summary>After a <see cref="RenewLease"/>: the locks that the lease holds, and was granted after <see cref="RenewLease.ListsAfter"/>.</summary>
     public ImmutableArray<LockGrant> HeldLocks { get; init; } = [];
 }
 

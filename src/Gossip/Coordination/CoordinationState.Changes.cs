@@ -16,10 +16,7 @@ internal sealed partial record CoordinationState
         var baseState = (Version == 0 || Locks.IsPaused) && change.Floor > Version ? StartAtVersion(change.Floor) : this;
         (var after, result) = change switch
         {
-            RenewLease renew =>
-                Locks.Leases.TryGetValue(renew.Lease, out var lease)
-                    ? (this, new CoordinationResult(CoordinationOutcome.Done, Version) { HeldLocks = [.. Locks.HeldBy(lease)] })
-                    : WithResult(CoordinationOutcome.Ended),
+            RenewLease renew => Renew(renew),
             OpenLease open => baseState.Open(open),
             CloseLease close => baseState.EndLeases([close.Lease]).WithResult(),
             SetWatching watch => baseState.Watch(watch),
@@ -38,6 +35,13 @@ internal sealed partial record CoordinationState
 
     private (CoordinationState After, CoordinationResult Result) WithResult(CoordinationOutcome outcome = CoordinationOutcome.Done, long number = 0) =>
         (this, new CoordinationResult(outcome, Version, number));
+
+    private (CoordinationState After, CoordinationResult Result) Renew(RenewLease renew) => Locks.Leases.TryGetValue(renew.Lease, out var lease)
+        ? (this, new CoordinationResult(CoordinationOutcome.Done, Version)
+        {
+            HeldLocks = lease.Requests.IsEmpty ? [] : [.. Locks.GrantsSince(renew.ListsAfter).Where(grant => grant.Lease == renew.Lease).Reverse()],
+        })
+        : WithResult(CoordinationOutcome.Ended);
 
     /// <summary>Opens a lease. First ends any earlier lease of the same node and generation, because the node has abandoned that lease.</summary>
     private (CoordinationState After, CoordinationResult Result) Open(OpenLease open)

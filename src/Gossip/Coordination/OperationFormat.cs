@@ -266,7 +266,7 @@ internal static class OperationFormat
         CoordinationChange? operation = (Kind)kind switch
         {
             Kind.Open when span >= CoordinationLimits.MinLeaseTime && span <= CoordinationLimits.MaxLeaseTime => new OpenLease(owner, span, address, watches),
-            Kind.Renew => new RenewLease((long)lease),
+            Kind.Renew => new RenewLease((long)lease, (long)request),
             Kind.Close => new CloseLease((long)lease),
             Kind.Watch => new SetWatching((long)lease, watches),
             Kind.Request when name.Length > 0 && permits is > 0 and <= CoordinationLimits.MaxPermits =>
@@ -296,6 +296,7 @@ internal static class OperationFormat
             case RenewLease renew:
                 writer.Number(KindField, (int)Kind.Renew);
                 writer.Number(LeaseField, (ulong)renew.Lease);
+                writer.Number(RequestField, (ulong)renew.ListsAfter); // older versions would refuse a new field
                 break;
             case CloseLease close:
                 writer.Number(KindField, (int)Kind.Close);

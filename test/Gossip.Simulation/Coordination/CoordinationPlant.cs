@@ -12,6 +12,7 @@ internal class CoordinationPlant
     {
         () => new RenewalWithoutRound(),
         () => new CountFromAnswer(),
+        () => new NoBootClock(),
         () => new OldCounts(),
         () => new IgnoredGap(),
         () => new EqualToken(),
@@ -37,6 +38,9 @@ internal class CoordinationPlant
 
     /// <summary>The lowest version that a node demands of a new state.</summary>
     public virtual long Floor(long clock) => clock;
+
+    /// <summary>The reading of the clock that counts sleep.</summary>
+    public virtual long BootTicks(long ticks) => ticks;
 
     /// <summary>Gets the time until which an operation is repeated.</summary>
     public virtual long Deadline(CoordinationChange change, long now, long deadline) => deadline;

@@ -22,9 +22,15 @@ internal sealed class CountFromAnswer : CoordinationPlant
         agent.OnResult(now, ticket, result);
         if (agent.Validity is { } term && change is OpenLease or RenewLease && result?.Outcome == CoordinationOutcome.Done)
         {
-            Term.SetValue(agent, term with { SentAt = term.Clock.Read(now) });
+            Term.SetValue(agent, term with { SentAt = now });
         }
     }
+}
+
+/// <summary>A holder has no clock that counts sleep and cannot be set.</summary>
+internal sealed class NoBootClock : CoordinationPlant
+{
+    public override long BootTicks(long ticks) => 0;
 }
 
 /// <summary>A coordinator continues its measurements from an earlier term.</summary>

@@ -6,14 +6,6 @@ internal sealed class LockFaults(CoordinationWorld world)
     private const double LongestFault = 25;
     private const double LongestCalm = 12;
 
-    /// <summary>
-    /// A node reads its clocks this often. No machine falls asleep sooner after its wall clock was set, because neither clock would show that sleep.
-    /// docs/coordination.md excludes this case from the guarantees.
-    /// </summary>
-    private static readonly TimeSpan ClockReading = TimeSpan.FromMilliseconds(250);
-
-    private readonly Dictionary<CoordinationNode, long> _awakeUntil = [];
-
     public void Begin() => Next();
 
     private void Next() => world.After(world.Between(0, LongestCalm), () =>
@@ -79,7 +71,8 @@ internal sealed class LockFaults(CoordinationWorld world)
                 });
                 break;
             case 1 or 2:
-                node.Pause(sleeps: world.Chance(0.3) && world.Now > _awakeUntil.GetValueOrDefault(node));
+                node.Pause(sleeps: world.Chance(0.3));
+                node.Clock.Set(node.IsAsleep && world.Chance(0.5) ? -time : TimeSpan.Zero); // then the wall clock does not show the sleep
                 world.After(time, () =>
                 {
                     if (node.Life == life)
@@ -97,7 +90,6 @@ internal sealed class LockFaults(CoordinationWorld world)
                 break;
             default:
                 node.Clock.Set(world.Between(-30, 30));
-                _awakeUntil[node] = world.Now + ClockReading.Ticks;
                 break;
         }
     }

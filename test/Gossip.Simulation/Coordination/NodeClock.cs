@@ -2,7 +2,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Simulation.Coordination;
 
-/// <summary>The clocks of one node. Both run at a rate of their own; the steady one stands still while the machine sleeps, and the wall clock can be set.</summary>
+/// <summary>The clocks of one node. They run at a rate of their own; the steady one stands still while the machine sleeps, and the wall clock can be set.</summary>
 internal sealed class NodeClock(CoordinationWorld world, double rate)
 {
     private static readonly long Epoch = TimeSpan.FromDays(365).Ticks;
@@ -10,7 +10,10 @@ internal sealed class NodeClock(CoordinationWorld world, double rate)
     private long _asleepSince = -1;
     private long _set;
 
-    public Moment Now => new(Steady(_asleepSince >= 0 ? _asleepSince : world.Now), (ulong)((Epoch + (long)(world.Now * rate) + _set) / TimeSpan.TicksPerMicrosecond));
+    public Moment Now => new(
+        Steady(_asleepSince >= 0 ? _asleepSince : world.Now),
+        (ulong)((Epoch + (long)(world.Now * rate) + _set) / TimeSpan.TicksPerMicrosecond),
+        world.Plant.BootTicks((long)(world.Now * rate)));
 
     /// <summary>Converts a steady time to the time of the world.</summary>
     public long ToWorld(long steady) => steady == long.MaxValue ? long.MaxValue : (long)(steady / rate) + _slept + 1;

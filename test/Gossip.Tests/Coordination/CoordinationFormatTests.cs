@@ -109,6 +109,7 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
     private static List<CoordinationChange> Operations() =>
     [
         new OpenLease(Node(1), LeaseTime, "10.0.0.1:11511", Watches: true) { Floor = 5 },
+        new RenewLease(1, ListsAfter: 9),
         new RenewLease(7),
         new CloseLease(7),
         new SetWatching(7, Watches: true),

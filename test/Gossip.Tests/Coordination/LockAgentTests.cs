@@ -11,19 +11,21 @@ public sealed class LockAgentTests
     private static readonly NodeInstance Self = new(new NodeId(new UInt128(0, 1)), 1);
 
     private readonly LockOutbox _outbox = new();
-    private readonly LockAgent _agent;
     private readonly List<LockUpdate> _news = [];
     private readonly List<(long Ticket, CoordinationChange Change, long Deadline)> _held = [];
     private readonly List<CoordinationChange> _sent = [];
     private readonly List<(long, bool)> _confirmed = [];
+    private readonly List<int> _listed = [];
+    private LockAgent _agent;
     private CoordinationState _state = CoordinationState.Empty;
     private long _steady = TimeSpan.FromHours(1).Ticks;
     private long _wall = TimeSpan.FromDays(100).Ticks;
+    private long _slept;
     private bool _isCut;
 
     public LockAgentTests() => _agent = new LockAgent(Self, "here", LeaseTime, _outbox);
 
-    private Moment Now => new(_steady, (ulong)(_wall / TimeSpan.TicksPerMicrosecond));
+    private Moment Now => new(_steady, (ulong)(_wall / TimeSpan.TicksPerMicrosecond), _steady + _slept);
 
     [Fact]
     public void Node_that_uses_no_lock_sends_nothing()
@@ -91,7 +93,7 @@ public sealed class LockAgentTests
     }
 
     [Fact]
-    public void Sleep_of_the_machine_counts_towards_the_lease_time()
+    public void Wall_clock_shows_a_sleep_that_the_other_clocks_miss()
     {
         Request("a");
         _wall += TimeSpan.FromSeconds(9.1).Ticks;
@@ -102,14 +104,77 @@ public sealed class LockAgentTests
     }
 
     [Fact]
-    public void Sleep_after_the_wall_clock_was_set_back_counts_towards_the_lease_time()
+    public void Sleep_counts_although_the_wall_clock_is_set_back_meanwhile()
     {
         Request("a");
+        _slept += TimeSpan.FromSeconds(9.1).Ticks;
         _wall -= TimeSpan.FromSeconds(20).Ticks;
-        Pass(0.3);
-        _wall += TimeSpan.FromSeconds(9.1).Ticks;
 
         Assert.True(_agent.Validity!.GetRemaining(Now) <= TimeSpan.Zero);
+        Pass(0.3);
+        Assert.Equal(LockUpdateKind.Lost, _news[^1].Kind);
+    }
+
+    [Fact]
+    public void Lease_is_renewed_at_once_after_a_short_sleep()
+    {
+        Request("a");
+        _slept += TimeSpan.FromSeconds(8).Ticks;
+        Pass(5);
+
+        Assert.Equal(LockUpdateKind.Granted, Assert.Single(_news).Kind);
+    }
+
+    [Fact]
+    public void Answer_to_a_renewal_lists_each_lock_only_once()
+    {
+        for (var i = 0; i < 10_000; i++)
+        {
+            Request($"{i}");
+        }
+
+        Pass(11);
+
+        Assert.Equal([10_000, 0, 0], _listed);
+        Assert.Equal(10_000, _news.Count);
+    }
+
+    [Fact]
+    public void Late_grant_is_listed_again_while_an_earlier_release_is_unanswered()
+    {
+        var request = Request("a");
+        Request("b");
+        _isCut = true;
+        _agent.Release(Now, request);
+        CarryOut();
+        var release = Assert.Single(_held);
+        _held.Clear();
+        _state = _state.Apply(release.Change, out var released);
+        _state = _state.Apply(_sent.OfType<RequestLock>().First(), out _); // a late copy
+        _isCut = false;
+        Pass(3.4);
+
+        _agent.OnResult(Now, release.Ticket, released);
+        Pass(3.4);
+
+        Assert.Null(_state.FindLock("a"));
+    }
+
+    [Theory]
+    [InlineData(2, 1.8, 15)]
+    [InlineData(300, 270, 3)]
+    public void Renewals_and_expiry_follow_the_lease_time(int seconds, double usableSeconds, int renewalsInTenSeconds)
+    {
+        _agent = new LockAgent(Self, "here", TimeSpan.FromSeconds(seconds), _outbox);
+        Request("a");
+        Pass(10.01);
+        Assert.Equal(renewalsInTenSeconds, _sent.OfType<RenewLease>().Count());
+
+        _isCut = true;
+        Pass(usableSeconds - 0.02);
+        Assert.Single(_news);
+        Pass(0.02);
+        Assert.Equal(LockUpdateKind.Lost, _news[^1].Kind);
     }
 
     [Fact]
@@ -365,6 +430,11 @@ public sealed class LockAgentTests
     {
         _held.Remove(item);
         _state = _state.Apply(item.Change, out var result);
+        if (item.Change is RenewLease)
+        {
+            _listed.Add(result.HeldLocks.Length);
+        }
+
         _agent.OnResult(Now, item.Ticket, result);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     public AgreementPump(AgreementEngine engine, AgreementOutbox outbox, Action<AgreementOutbox> processOutbox, Action<Exception> onFailed, TimeProvider time)
     {
         (_engine, _outbox, _processOutbox, _onFailed) = (engine, outbox, processOutbox, onFailed);
-        _clock = new PumpClock(time);
+        _clock = new PumpClock(time, countsSleep: true);
         _scheduler = Scheduler.For(time);
         _timer = _scheduler.Time.CreateTimer(static pump => ((AgreementPump)pump!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }

@@ -15,7 +15,7 @@ internal readonly record struct LeaseTiming(TimeSpan Duration)
     /// <summary>The interval between two renewals: a third of the duration, so that one renewal may fail.</summary>
     public TimeSpan RenewalPeriod => Min(Duration / 3, MaxRenewalPeriod);
 
-    /// <summary>How long a renewal may take before a new one replaces it. Renewals that take more than half of the duration cannot keep a lease valid.</summary>
+    /// <summary>How long a renewal may take before a new one replaces it. Renewals slower than half of the duration cannot keep a lease valid.</summary>
     public TimeSpan RenewalTimeout => Min(Duration / 2, MaxRenewalPeriod);
 
     /// <summary>The interval at which the holder reads its clocks, to notice that its machine slept. It is at most half of the safety margin.</summary>

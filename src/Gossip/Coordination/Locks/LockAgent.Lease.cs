@@ -15,7 +15,7 @@ internal sealed partial class LockAgent
     private readonly List<long> _queuedConfirmations = [];
     private readonly List<long> _inFlightConfirmations = [];
     private long _lease;
-    private LeaseClock _clock;
+    private long _listedThrough;
     private LeaseValidity? _validity;
     private int _leaseEpoch;
     private bool _isOpening;
@@ -37,7 +37,7 @@ internal sealed partial class LockAgent
         Math.Min(_nextCheck, _lease == 0 ? _retryOpenAt : Math.Min(_isRenewing ? long.MaxValue : _renewAt, _validity?.ExpiresAt ?? long.MaxValue));
 
     /// <summary>Whether the node needs its lease.</summary>
-    private bool NeedsLease => _watches || _claims.Values.Any(static claim => claim.Stage != ClaimStage.Releasing);
+    private bool NeedsLease => _watches || _wantedCount > 0;
 
     /// <summary>Sets whether the node is notified of changes.</summary>
     public void Watch(in Moment now, bool watches)
@@ -102,7 +102,7 @@ internal sealed partial class LockAgent
         {
             Close(now); // so that a node without locks sends no renewals
         }
-        else if (!_isRenewing && (now.Ticks >= _renewAt || _queuedConfirmations.Count > 0))
+        else if (!_isRenewing && (now.Ticks >= _renewAt || _validity?.GetElapsed(now) >= _timing.RenewalPeriod || _queuedConfirmations.Count > 0))
         {
             Renew(now);
         }
@@ -117,7 +117,7 @@ internal sealed partial class LockAgent
 
     private void Open(in Moment now)
     {
-        var (sentAt, watches) = (_clock, _watches);
+        var (sentAt, watches) = (now, _watches);
         _isOpening = true;
         Send(now, new OpenLease(self, leaseTime, address, watches), OperationTimeout, (completedAt, result) =>
         {
@@ -130,8 +130,9 @@ internal sealed partial class LockAgent
             _isOpening = false;
             if (result is not null)
             {
-                (_lease, _isWatchSent) = (result.Number, watches == _watches);
+                (_lease, _listedThrough, _isWatchSent) = (result.Number, result.Version, watches == _watches);
                 OnRenewed(completedAt, sentAt);
+                RestartClaims();
             }
         });
     }
@@ -148,11 +149,11 @@ internal sealed partial class LockAgent
 
     private void Renew(in Moment now)
     {
-        var (sentAt, lease) = (_clock, _lease);
+        var (sentAt, lease) = (now, _lease);
         _isRenewing = true;
         _inFlightConfirmations.AddRange(_queuedConfirmations);
         _queuedConfirmations.Clear();
-        Send(now, new RenewLease(lease), _timing.RenewalTimeout, (completedAt, result) =>
+        Send(now, new RenewLease(lease, _listedThrough), _timing.RenewalTimeout, (completedAt, result) =>
         {
             if (lease != _lease)
             {
@@ -163,10 +164,7 @@ internal sealed partial class LockAgent
             if (result?.Outcome == CoordinationOutcome.Done)
             {
                 OnRenewed(completedAt, sentAt);
-                foreach (var grant in result.HeldLocks)
-                {
-                    OnGranted(grant.Request, grant.Token);
-                }
+                OnGrantsListed(result);
             }
             else if (result is not null)
             {
@@ -177,11 +175,22 @@ internal sealed partial class LockAgent
         });
     }
 
-    private void OnRenewed(in Moment now, in LeaseClock sentAt)
+    /// <summary>Handles the grants in the answer to a renewal. A grant is listed again until it is known to be held or released.</summary>
+    private void OnGrantsListed(CoordinationResult result)
     {
-        var validity = new LeaseValidity(_clock, sentAt.Ticks, leaseTime, _leaseEpoch);
+        _listedThrough = result.Version;
+        foreach (var grant in result.HeldLocks)
+        {
+            OnGranted(grant.Request, grant.Token);
+            _listedThrough = _claims[grant.Request].Stage == ClaimStage.Held ? _listedThrough : Math.Min(_listedThrough, grant.Token - 1);
+        }
+    }
+
+    private void OnRenewed(in Moment now, in Moment sentAt)
+    {
+        var validity = new LeaseValidity(sentAt, leaseTime, _leaseEpoch);
         _validity = validity.GetRemaining(now) > TimeSpan.Zero ? validity : null;
-        _renewAt = sentAt.CheckedAt.Ticks + _timing.RenewalPeriod.Ticks;
+        _renewAt = sentAt.Ticks + _timing.RenewalPeriod.Ticks;
     }
 
     /// <summary>
@@ -190,14 +199,9 @@ internal sealed partial class LockAgent
     /// </summary>
     private void CheckExpiry(in Moment now)
     {
-        _clock = _clock.Advance(now);
-        if (_validity is not null)
+        if (_validity?.GetRemaining(now) <= TimeSpan.Zero)
         {
-            _validity = _validity with { Clock = _clock };
-            if (_validity.GetRemaining(now) <= TimeSpan.Zero)
-            {
-                InvalidateLease();
-            }
+            InvalidateLease();
         }
     }
 
@@ -209,7 +213,7 @@ internal sealed partial class LockAgent
         {
             if (claim.Stage == ClaimStage.Held)
             {
-                claim.Stage = ClaimStage.Releasing;
+                SetStage(claim, ClaimStage.Releasing);
                 outbox.Updates.Add(new LockUpdate(claim.Number, LockUpdateKind.Lost));
             }
         }
@@ -224,10 +228,16 @@ internal sealed partial class LockAgent
     {
         InvalidateLease();
         (_lease, _renewAt, _isRenewing) = (0, long.MaxValue, false);
+        RestartClaims();
+    }
+
+    /// <summary>Makes all requests due, in the order in which they were made.</summary>
+    private void RestartClaims()
+    {
         foreach (var claim in _claims.Values)
         {
             claim.PendingTicket = 0;
-            claim.Stage = claim.Stage == ClaimStage.Queued ? ClaimStage.Pending : claim.Stage;
+            SetStage(claim, claim.Stage == ClaimStage.Queued ? ClaimStage.Pending : claim.Stage);
         }
     }
 

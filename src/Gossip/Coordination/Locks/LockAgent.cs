@@ -17,6 +17,11 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
 
     private readonly SortedDictionary<long, LockClaim> _claims = [];
     private readonly Dictionary<long, Action<Moment, CoordinationResult?>> _pendingCallbacks = [];
+
+    /// <summary>The requests that may need an operation. With this queue and the next two fields, a call need not visit all requests.</summary>
+    private readonly Queue<long> _due = [];
+    private readonly SortedSet<(long Deadline, long Request)> _deadlines = [];
+    private int _wantedCount;
     private long _lastNumber;
     private long _lastTicket;
 
@@ -24,19 +29,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     public int ClaimCount => _claims.Count;
 
     /// <summary>The time at which <see cref="OnTick"/> must be called next.</summary>
-    public long NextDeadline
-    {
-        get
-        {
-            var next = LeaseDeadline;
-            foreach (var claim in _claims.Values)
-            {
-                next = claim.Stage is ClaimStage.Pending or ClaimStage.Queued ? Math.Min(next, claim.Deadline) : next;
-            }
-
-            return next;
-        }
-    }
+    public long NextDeadline => Math.Min(LeaseDeadline, _deadlines.Count > 0 ? _deadlines.Min.Deadline : long.MaxValue);
 
     /// <summary>Requests a lock.</summary>
     /// <param name="now">The time.</param>
@@ -49,6 +42,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     {
         var claim = new LockClaim(++_lastNumber, name, terms, waits, deadline);
         _claims.Add(claim.Number, claim);
+        SetStage(claim, ClaimStage.Pending);
         Update(now);
         return claim.Number;
     }
@@ -58,7 +52,8 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     {
         if (_claims.TryGetValue(request, out var claim) && claim.Stage != ClaimStage.Releasing)
         {
-            (claim.Stage, claim.Next) = (ClaimStage.Releasing, next);
+            claim.Next = next;
+            SetStage(claim, ClaimStage.Releasing);
             Update(now);
         }
     }
@@ -90,11 +85,17 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     private void Update(in Moment now)
     {
         CheckLease(now);
-        foreach (var claim in _claims.Values.ToArray())
+        while (_deadlines.Count > 0 && _deadlines.Min.Deadline <= now.Ticks)
         {
-            if (claim.Stage is ClaimStage.Pending or ClaimStage.Queued && claim.Deadline <= now.Ticks)
+            var late = _claims[_deadlines.Min.Request];
+            Refuse(late, late.Stage == ClaimStage.Queued ? LockUpdateKind.Refused : LockUpdateKind.TimedOut);
+        }
+
+        while (_due.TryDequeue(out var number))
+        {
+            if (!_claims.TryGetValue(number, out var claim))
             {
-                Refuse(claim, claim.Stage == ClaimStage.Queued ? LockUpdateKind.Refused : LockUpdateKind.TimedOut);
+                continue;
             }
 
             if (_lease == 0 && claim.Stage == ClaimStage.Releasing)
@@ -106,6 +107,16 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
                 SendRequestOrRelease(now, claim);
             }
         }
+    }
+
+    private void SetStage(LockClaim claim, ClaimStage stage)
+    {
+        _wantedCount += (stage != ClaimStage.Releasing ? 1 : 0) - (claim.Stage != ClaimStage.Releasing ? 1 : 0);
+        _ = stage is ClaimStage.Pending or ClaimStage.Queued
+            ? _deadlines.Add((claim.Deadline, claim.Number))
+            : _deadlines.Remove((claim.Deadline, claim.Number));
+        claim.Stage = stage;
+        _due.Enqueue(claim.Number);
     }
 
     private void SendRequestOrRelease(in Moment now, LockClaim claim)
@@ -124,6 +135,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
             }
 
             claim.PendingTicket = 0;
+            _due.Enqueue(claim.Number);
             if (isRelease && result is not null)
             {
                 _claims.Remove(claim.Number);
@@ -140,7 +152,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
         switch (result.Outcome)
         {
             case CoordinationOutcome.Done or CoordinationOutcome.Waiting:
-                claim.Stage = claim.Stage == ClaimStage.Pending ? ClaimStage.Queued : claim.Stage;
+                SetStage(claim, claim.Stage == ClaimStage.Pending ? ClaimStage.Queued : claim.Stage);
                 if (result.Outcome == CoordinationOutcome.Done)
                 {
                     OnGranted(claim.Number, result.Number);
@@ -162,8 +174,9 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     {
         if (!_claims.TryGetValue(request, out var claim))
         {
-            claim = new LockClaim(request, "", LockTerms.Exclusive, waits: false, deadline: 0) { Stage = ClaimStage.Releasing };
+            claim = new LockClaim(request, "", LockTerms.Exclusive, waits: false, deadline: 0);
             _claims.Add(request, claim);
+            SetStage(claim, ClaimStage.Releasing);
         }
         else if (_validity is null)
         {
@@ -171,7 +184,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
         }
         else if (claim.Stage is ClaimStage.Pending or ClaimStage.Queued)
         {
-            (claim.Stage, claim.Token) = (ClaimStage.Held, token);
+            SetStage(claim, ClaimStage.Held);
             outbox.Updates.Add(new LockUpdate(request, LockUpdateKind.Granted, token));
         }
     }
@@ -180,7 +193,7 @@ internal sealed partial class LockAgent(NodeInstance self, string address, TimeS
     {
         if (claim.Stage != ClaimStage.Releasing)
         {
-            claim.Stage = ClaimStage.Releasing;
+            SetStage(claim, ClaimStage.Releasing);
             outbox.Updates.Add(new LockUpdate(claim.Number, kind, Outcome: outcome, Number: number));
         }
     }

@@ -15,13 +15,11 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
     /// <summary>The deadline for acquiring the lock, in monotonic ticks.</summary>
     public long Deadline { get; } = deadline;
 
-    public ClaimStage Stage { get; set; }
+    /// <summary>The stage. A claim starts as one that no caller wants.</summary>
+    public ClaimStage Stage { get; set; } = ClaimStage.Releasing;
 
     /// <summary>The ticket (local id) of the operation in flight for this request; 0 if there is none.</summary>
     public long PendingTicket { get; set; }
-
-    /// <summary>The fencing token, once the lock is held.</summary>
-    public long Token { get; set; }
 
     /// <summary>The node that should get the lock when this request releases it, if the user chose one.</summary>
     public NodeId Next { get; set; }

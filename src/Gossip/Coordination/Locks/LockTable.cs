@@ -60,18 +60,6 @@ internal sealed record LockTable
         Watching = watches ? Watching.Add(lease) : Watching.Remove(lease),
     };
 
-    /// <summary>The locks that a lease holds.</summary>
-    public IEnumerable<LockGrant> HeldBy(NodeLease lease)
-    {
-        foreach (var (_, key) in lease.Requests.Values)
-        {
-            if (Grants.TryGetValue(new LockGrant(key), out var grant) && grant.Token == key)
-            {
-                yield return grant;
-            }
-        }
-    }
-
     /// <summary>Adds a request to a lock's queue, and grants it immediately if possible.</summary>
     public LockTable Add(string name, LockTerms terms, LockRequest request, ref long version)
     {

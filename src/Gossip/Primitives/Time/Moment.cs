@@ -6,4 +6,5 @@ namespace Gossip.Primitives;
 /// </summary>
 /// <param name="Ticks">Monotonic time in units of 100 ns (as <see cref="TimeSpan.Ticks"/>), from an arbitrary start.</param>
 /// <param name="WallMicros">The wall time in microseconds since 2025-01-01T00:00Z, the epoch of <see cref="HybridTimestamp"/>.</param>
-internal readonly record struct Moment(long Ticks, ulong WallMicros);
+/// <param name="BootTicks">The reading of the <see cref="BootClock"/>, which also counts sleep. Only leases use it; elsewhere it is 0.</param>
+internal readonly record struct Moment(long Ticks, ulong WallMicros, long BootTicks = 0);

@@ -3,12 +3,14 @@ namespace Gossip.Primitives;
 /// <summary>
 /// Provides the two times that a node's processing loop (its pump) uses: monotonic ticks since this clock was created, and a wall time that never goes back.
 /// </summary>
-internal sealed class PumpClock(TimeProvider time)
+/// <param name="time">The clock.</param>
+/// <param name="countsSleep">Whether to read the <see cref="BootClock"/> too. A clock other than the system's remains the only source of time.</param>
+internal sealed class PumpClock(TimeProvider time, bool countsSleep = false)
 {
     private readonly long _started = time.GetTimestamp();
     private ulong _latestWall;
 
-    public Moment Now => new(Ticks, WallMicros());
+    public Moment Now => new(Ticks, WallMicros(), countsSleep && ReferenceEquals(time, TimeProvider.System) ? BootClock.Ticks : 0);
 
     public long Ticks => time.GetElapsedTime(_started).Ticks;
 
