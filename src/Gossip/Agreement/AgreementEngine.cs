@@ -27,6 +27,7 @@ internal sealed partial class AgreementEngine
     private readonly VoterSelection _voterSelection;
     private readonly Standby _standby;
     private readonly StoreObserver _storeObserver = new();
+    private readonly RoundNoteKeeper _notes = new();
     private readonly TurnQueue _turnQueue;
     private readonly PendingTurns _pendingTurns;
     private readonly SeededRandom _random;
@@ -214,6 +215,7 @@ internal sealed partial class AgreementEngine
         }
 
         var record = _handle(request, out var reply);
+        reply = _notes.OnReply(now, request, reply);
         reply = reply is Report report && _shutdown is not null ? report with { IsLeaving = true } : reply;
         _staged = reply is Staged && request is Stage stage ? (stage.Value.Configuration.Epoch, now + _setup.ProposerTiming.StageTimeout.Ticks) : _staged;
 

@@ -9,9 +9,13 @@ internal sealed partial record CoordinationState : IRegisterState
 {
     /// <summary>
     /// The gap between the highest known version of a lost register and the first version of the register that replaces it (its successor). The lost register
-    /// may have reached later versions, but only in its last few seconds, which use far fewer versions than this gap.
+    /// may have reached later versions in its last few seconds, which this gap covers. The <see cref="CoordinationChange.Floor"/> covers longer times.
     /// </summary>
-    public const long SuccessorVersionGap = 1L << 32;
+    /// <remarks>
+    /// As a number of microseconds, the gap is shorter than a succession takes. Versions therefore never run ahead of the clocks. If they did, they would fall
+    /// when all nodes restart without data, because a new register starts at the current time.
+    /// </remarks>
+    public const long SuccessorVersionGap = 1L << 22;
 
     public static CoordinationState Empty { get; } = new();
 
@@ -22,8 +26,8 @@ internal sealed partial record CoordinationState : IRegisterState
     public long Version { get; init; }
 
     /// <summary>
-    /// The register's clock, by which entries expire. It starts at zero. The coordinator (the node that proposes changes) advances it, so it stops while there
-    /// is no coordinator. It can also stop while there are no leases and no entries with a time to live.
+    /// The register's clock, by which entries expire. It starts at zero. The coordinator (the node that proposes changes) commits it, so this value can lag
+    /// behind. It stops while all voters are down, and can stop while there are no entries with a time to live.
     /// </summary>
     public TimeSpan Clock { get; init; }
 

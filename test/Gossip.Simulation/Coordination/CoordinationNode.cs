@@ -72,8 +72,11 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
             acceptor.Apply(record);
         }
 
-        (_outbox, _locks, Counts, _tickAt) = (new AgreementOutbox(), new LockOutbox(), new LeaseTimers(), long.MaxValue);
-        Agent = new LockAgent(Self, $"node {Index}", world.Setup.LeaseTime, _locks);
+        (_outbox, _locks, Counts, _tickAt) = (new AgreementOutbox(), new LockOutbox(), new LeaseTimers(GetFloor), long.MaxValue);
+        var leaseTime = !world.Setup.HasMixedLeases ? world.Setup.LeaseTime
+            : world.Chance(0.3) ? TimeSpan.FromSeconds(2)
+            : world.Between(2, world.Setup.LeaseTime.TotalSeconds);
+        Agent = new LockAgent(Self, $"node {Index}", leaseTime, _locks);
         Engine = new AgreementEngine(Setup(acceptor.Self), acceptor, _outbox);
         Call((engine, now) => engine.Start(now));
         Every(GossipPeriod, () => Call((engine, now) => engine.OnPeers(now, Peers())));
@@ -117,6 +120,17 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
             {
                 Clock.Sleep();
             }
+        }
+    }
+
+    /// <summary>Stands still for a time in each period, from now on.</summary>
+    public void Stall(TimeSpan time, TimeSpan period)
+    {
+        world.After(period, () => Stall(time, period));
+        if (IsUp && !IsPaused)
+        {
+            Pause(sleeps: false);
+            world.After(time, Resume);
         }
     }
 
@@ -180,6 +194,8 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
     private static CoordinationResult? ResultOf(ClientResult result) =>
         result.Status == ClientStatus.Done && OperationFormat.TryReadResult(result.Result.Span, out var read) ? read : null;
+
+    private long GetFloor() => world.Plant.Floor((long)Clock.Now.WallMicros);
 
     private void Begin(Action<AgreementEngine, long, long> call, Action<ClientResult> then)
     {
@@ -252,7 +268,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(world.Plant.Floor((long)Clock.Now.WallMicros))), world.Plant.Deadline(change, Clock.Now.Ticks, deadline));
+            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Plant.Deadline(change, Clock.Now.Ticks, deadline));
         }
 
         foreach (var item in news)

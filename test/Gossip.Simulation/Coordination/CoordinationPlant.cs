@@ -14,6 +14,8 @@ internal class CoordinationPlant
         () => new CountFromAnswer(),
         () => new NoBootClock(),
         () => new OldCounts(),
+        () => new StaleNote(),
+        () => new IgnoredNote(),
         () => new IgnoredGap(),
         () => new EqualToken(),
         () => new SingleRelease(),

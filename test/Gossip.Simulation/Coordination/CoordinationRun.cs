@@ -21,6 +21,9 @@ internal static class CoordinationRun
             Loss = random.Next(2) * random.NextDouble() * 0.1,
             DelayMax = TimeSpan.FromMilliseconds(1 + random.Next(30)),
             Drift = random.Next(2) * 0.1,
+            HasMixedLeases = random.Next(2) == 0,
+            Stalls = random.Next(3) == 0,
+            LeaseTime = TimeSpan.FromSeconds(random.Next(4) == 0 ? 30 : 10),
         };
     }
 

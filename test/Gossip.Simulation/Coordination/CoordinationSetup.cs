@@ -19,6 +19,12 @@ internal sealed record CoordinationSetup
 
     public TimeSpan LeaseTime { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Whether each node draws its own lease time, from 2 s up to <see cref="LeaseTime"/>.</summary>
+    public bool HasMixedLeases { get; init; }
+
+    /// <summary>Whether the nodes stand still periodically, as under a CPU quota. The stalls continue after all other faults have ended.</summary>
+    public bool Stalls { get; init; }
+
     /// <summary>Whether voters have durable stores, so that they are replaced later after a crash.</summary>
     public bool IsDurable { get; init; } = true;
 

@@ -42,15 +42,39 @@ internal sealed class OldCounts : CoordinationPlant
     {
         private bool _hasBegun;
 
-        public override void OnBecameCoordinator(long now)
+        public override void OnBecameCoordinator(long now, RoundNote? note)
         {
             if (!_hasBegun)
             {
-                base.OnBecameCoordinator(now);
+                base.OnBecameCoordinator(now, note);
             }
 
             _hasBegun = true;
         }
+    }
+}
+
+/// <summary>A coordinator continues from the first note that it ever got, not from that of the latest round.</summary>
+internal sealed class StaleNote : CoordinationPlant
+{
+    public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Remembering(counts);
+
+    private sealed class Remembering(IRegisterMaintenance inner) : KeeperDecorator(inner)
+    {
+        private RoundNote? _first;
+
+        public override void OnBecameCoordinator(long now, RoundNote? note) => base.OnBecameCoordinator(now, _first ??= note);
+    }
+}
+
+/// <summary>A coordinator ignores the note of its predecessor, and gives all leases their full time again.</summary>
+internal sealed class IgnoredNote : CoordinationPlant
+{
+    public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Forgetful(counts);
+
+    private sealed class Forgetful(IRegisterMaintenance inner) : KeeperDecorator(inner)
+    {
+        public override void OnBecameCoordinator(long now, RoundNote? note) => base.OnBecameCoordinator(now, note: null);
     }
 }
 
@@ -63,10 +87,10 @@ internal sealed class IgnoredGap : CoordinationPlant
     {
         private long _last;
 
-        public override void OnBecameCoordinator(long now)
+        public override void OnBecameCoordinator(long now, RoundNote? note)
         {
             _last = now;
-            base.OnBecameCoordinator(now);
+            base.OnBecameCoordinator(now, note);
         }
 
         public override void OnTick(long now) => Fill(now);
@@ -105,7 +129,9 @@ internal abstract class KeeperDecorator(IRegisterMaintenance inner) : IRegisterM
 {
     public long NextDeadline => inner.NextDeadline;
 
-    public virtual void OnBecameCoordinator(long now) => inner.OnBecameCoordinator(now);
+    public virtual void OnBecameCoordinator(long now, RoundNote? note) => inner.OnBecameCoordinator(now, note);
+
+    public ReadOnlyMemory<byte> CreateNote(long now) => inner.CreateNote(now);
 
     public virtual void OnTick(long now) => inner.OnTick(now);
 

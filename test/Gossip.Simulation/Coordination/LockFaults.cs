@@ -6,7 +6,14 @@ internal sealed class LockFaults(CoordinationWorld world)
     private const double LongestFault = 25;
     private const double LongestCalm = 12;
 
-    public void Begin() => Next();
+    public void Begin()
+    {
+        Next();
+        foreach (var node in world.Nodes.Where(_ => world.Setup.Stalls))
+        {
+            world.After(world.Between(0, 7), () => node.Stall(world.Between(0.3, 1), world.Between(3, 8)));
+        }
+    }
 
     private void Next() => world.After(world.Between(0, LongestCalm), () =>
     {

@@ -10,6 +10,8 @@ internal sealed class NodeClock(CoordinationWorld world, double rate)
     private long _asleepSince = -1;
     private long _set;
 
+    public double Rate => rate;
+
     public Moment Now => new(
         Steady(_asleepSince >= 0 ? _asleepSince : world.Now),
         (ulong)((Epoch + (long)(world.Now * rate) + _set) / TimeSpan.TicksPerMicrosecond),

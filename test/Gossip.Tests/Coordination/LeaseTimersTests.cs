@@ -7,13 +7,14 @@ namespace Gossip.Tests.Coordination;
 /// <summary>What the coordinator counts, with a clock that the test sets.</summary>
 public sealed class LeaseTimersTests
 {
+    private const long Floor = 1L << 40;
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(10);
 
-    private readonly LeaseTimers _counts = new();
+    private readonly LeaseTimers _counts = new(static () => Floor);
     private CoordinationState _state = CoordinationState.Empty;
     private long _now = TimeSpan.FromHours(1).Ticks;
 
-    public LeaseTimersTests() => _counts.OnBecameCoordinator(_now);
+    public LeaseTimersTests() => _counts.OnBecameCoordinator(_now, note: null);
 
     [Fact]
     public void Lease_ends_after_its_full_time_without_a_renewal()
@@ -32,11 +33,11 @@ public sealed class LeaseTimersTests
     }
 
     [Fact]
-    public void New_coordinator_gives_each_lease_its_full_time()
+    public void New_coordinator_without_a_note_gives_each_lease_its_full_time()
     {
         Open(1);
         Look(9);
-        _counts.OnBecameCoordinator(_now);
+        _counts.OnBecameCoordinator(_now, note: null);
 
         Look(9.7);
         Assert.Single(_state.Locks.Leases);
@@ -45,15 +46,43 @@ public sealed class LeaseTimersTests
     }
 
     [Fact]
-    public void Gap_in_the_ticks_restarts_all_counts()
+    public void New_coordinator_continues_the_timers_in_the_note()
+    {
+        var (_, renewed) = (Open(1), Open(2));
+        Look(6);
+        Receive(new RenewLease(renewed));
+        HandOver(secondsWithoutCoordinator: 20);
+
+        Look(3.3);
+        Assert.Equal(2, _state.Locks.Leases.Count);
+        Look(0.4);
+        Assert.Equal([renewed], _state.Locks.Leases.Keys);
+        Look(5.6);
+        Assert.Single(_state.Locks.Leases);
+    }
+
+    [Theory]
+    [InlineData(new byte[] { 0x08 })]
+    [InlineData(new byte[] { 0x18, 0x01, 0x20, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f })]
+    public void Malformed_note_is_ignored(byte[] note)
+    {
+        Open(1);
+        _counts.OnBecameCoordinator(_now, new RoundNote(note, TimeSpan.Zero));
+
+        Look(9.7);
+        Assert.Single(_state.Locks.Leases);
+    }
+
+    [Fact]
+    public void Gap_in_the_ticks_is_added_to_all_leases()
     {
         Open(1);
         Look(5);
 
         Pause(20);
-        Look(9.7);
+        Look(4.3);
         Assert.Single(_state.Locks.Leases);
-        Look(0.6);
+        Look(0.4);
         Assert.Empty(_state.Locks.Leases);
     }
 
@@ -74,38 +103,81 @@ public sealed class LeaseTimersTests
     }
 
     [Fact]
-    public void Pause_of_the_coordinator_does_not_shorten_the_life_of_an_entry()
+    public void Pause_of_the_coordinator_neither_shortens_nor_extends_the_life_of_an_entry()
     {
-        Set("a", 5);
+        Set("a", 25);
         Look(1);
         Pause(20);
 
-        Look(3.7);
+        Look(3.9);
         Assert.Single(_state.List(""));
-        Look(0.8);
+        Look(0.3);
         Assert.Empty(_state.List(""));
     }
 
     [Fact]
-    public void New_coordinator_continues_the_clock_of_the_register()
+    public void New_coordinator_counts_the_time_without_a_coordinator_for_entries()
+    {
+        Set("a", 20);
+        HandOver(secondsWithoutCoordinator: 16);
+
+        Look(3.9);
+        Assert.Single(_state.List(""));
+        Look(0.3);
+        Assert.Empty(_state.List(""));
+    }
+
+    [Fact]
+    public void New_coordinator_without_a_note_continues_the_committed_clock()
     {
         Set("a", 200);
-        Look(150);
-        _counts.OnBecameCoordinator(_now);
+        Look(150.9);
+        _counts.OnBecameCoordinator(_now, note: null);
 
-        Look(79); // the clock is noted once a minute, at last after 120 s
+        Look(49);
         Assert.Single(_state.List(""));
-        Look(2);
+        Look(1.4);
         Assert.Empty(_state.List(""));
+    }
+
+    [Fact]
+    public void Commit_of_the_clock_notifies_no_watcher()
+    {
+        Apply(new SetWatching(Open(1), Watches: true));
+        Set("a", 200);
+        _counts.OnChosen(_now, _state);
+        _counts.Events.Clear();
+        var clock = _state.Clock;
+
+        Look(2);
+        _counts.OnChosen(_now, _state);
+
+        Assert.True(_state.Clock > clock);
+        Assert.Empty(_counts.Events);
+    }
+
+    [Fact]
+    public void Pause_of_a_successor_continues_with_a_note_and_ends_above_the_floor()
+    {
+        var lost = CoordinationState.Empty with { LocalLeaseTime = TimeSpan.FromSeconds(2) }; // other nodes may use the default
+        _state = (CoordinationState)CoordinationState.Empty.Apply(lost.CreateSuccessorChange(7).Span, out _);
+        Look(8);
+        HandOver(secondsWithoutCoordinator: 0);
+
+        Look(1.9);
+        Assert.True(_state.Locks.IsPaused);
+        Look(0.3);
+        Assert.False(_state.Locks.IsPaused);
+        Assert.True(_state.Version > Floor);
     }
 
     [Fact]
     public void Successor_grants_locks_after_a_lease_time_with_one_coordinator()
     {
         _state = (CoordinationState)CoordinationState.Empty.Apply(CoordinationState.Empty.CreateSuccessorChange(7).Span, out _);
-        _counts.OnBecameCoordinator(_now);
+        _counts.OnBecameCoordinator(_now, note: null);
         Look(8);
-        _counts.OnBecameCoordinator(_now);
+        _counts.OnBecameCoordinator(_now, note: null);
 
         Look(9.7);
         Assert.True(_state.Locks.IsPaused);
@@ -201,6 +273,13 @@ public sealed class LeaseTimersTests
             _now = Math.Min(end, _counts.NextDeadline);
             Round();
         }
+    }
+
+    private void HandOver(double secondsWithoutCoordinator)
+    {
+        var note = new RoundNote(_counts.CreateNote(_now), TimeSpan.FromSeconds(secondsWithoutCoordinator));
+        _now += note.Age.Ticks;
+        _counts.OnBecameCoordinator(_now, note);
     }
 
     private void Pause(double seconds)

@@ -59,7 +59,7 @@ public sealed class TakeoverTests
             }
         });
 
-        Assert.InRange(time, TimeSpan.FromSeconds(8), LeaseTime + TimeSpan.FromSeconds(extraSeconds));
+        Assert.InRange(time, TimeSpan.FromSeconds(6), LeaseTime + TimeSpan.FromSeconds(extraSeconds));
     }
 
     /// <summary>A voter without a disk is replaced after 5 s. A new count of the lease from then on would take half of its time again.</summary>
@@ -77,11 +77,11 @@ public sealed class TakeoverTests
 
         var time = TimeUntilGranted(world, next, holder.Kill);
 
-        Assert.InRange(time, TimeSpan.FromSeconds(8), LeaseTime + TimeSpan.FromSeconds(2));
+        Assert.InRange(time, TimeSpan.FromSeconds(6), LeaseTime + TimeSpan.FromSeconds(2));
         Assert.DoesNotContain(next.Engine.Configuration!.Acceptors, seat => seat.Node == holder.Id);
     }
 
-    /// <summary>Each new coordinator measures leases from their start. So voters that kept replacing a slow one would never end a lease.</summary>
+    /// <summary>Voters that kept replacing a slow coordinator would delay the end of a lease.</summary>
     [Theory]
     [InlineData(100, 12)]
     [InlineData(300, 12)]
@@ -100,6 +100,103 @@ public sealed class TakeoverTests
         }
 
         Assert.InRange(TimeUntilGranted(world, next, holder.Kill), TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(seconds));
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    [InlineData(45, false)]
+    [InlineData(45, true)]
+    public void Crashed_holder_frees_its_lock_within_two_seconds_of_any_lease_time(int leaseSeconds, bool isCoordinator)
+    {
+        for (var seed = 1; seed <= 5; seed++)
+        {
+            var world = Create((ulong)seed, leaseSeconds: leaseSeconds);
+            var (holder, next) = (isCoordinator ? world.Nodes.Single(node => node.Engine.IsLeading) : Outsider(world, 1), Outsider(world, 0));
+            Take(world, holder);
+            Request(next);
+            world.Run(TimeSpan.FromSeconds(1 + (0.37 * seed)));
+
+            Assert.InRange(TimeUntilGranted(world, next, holder.Kill).TotalSeconds, leaseSeconds * 0.6, leaseSeconds + 2);
+        }
+    }
+
+    /// <summary>The voters stand still for 0.7 s every 7 s, together or one after the other. Each stall can change the coordinator.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(0.3)]
+    [InlineData(2.33)]
+    [InlineData(4.66)]
+    public void Crashed_holder_frees_its_lock_although_the_voters_stall(double offsetSeconds)
+    {
+        for (var seed = 1; seed <= 5; seed++)
+        {
+            var (world, holder, next) = CreateWithStalls((ulong)seed, offsetSeconds);
+
+            Assert.InRange(TimeUntilGranted(world, next, holder.Kill).TotalSeconds, 6, 12);
+        }
+    }
+
+    [Fact]
+    public void Stalls_keep_a_dead_holders_lock_if_coordinators_pass_on_no_note()
+    {
+        var (world, holder, next) = CreateWithStalls(1, offsetSeconds: 2.33, new IgnoredNote());
+
+        holder.Kill();
+        world.Run(TimeSpan.FromSeconds(30));
+
+        Assert.Empty(next.Updates);
+    }
+
+    /// <summary>The renewal waits at the voter while it takes over, and is newer than the note that the voter gets.</summary>
+    [Fact]
+    public void Renewal_that_causes_a_takeover_counts_for_the_new_coordinator()
+    {
+        for (var seed = 1; seed <= 5; seed++)
+        {
+            var world = Create((ulong)seed);
+            var (holder, writer) = (Outsider(world, 0), Outsider(world, 1));
+            Take(world, holder);
+            world.Run(TimeSpan.FromSeconds(2.7));
+            writer.Write(new WriteStore([], []), TimeSpan.FromSeconds(1), static _ => { });
+            world.Run(TimeSpan.FromSeconds(0.1));
+            world.Nodes.Single(node => node.Engine.IsLeading).Kill();
+            var before = holder.Agent.Validity;
+            Assert.True(world.Run(TimeSpan.FromSeconds(3), () => holder.Agent.Validity != before));
+
+            TimeUntilGranted(world, writer, () =>
+            {
+                world.Cut(holder.Index, hears: false);
+                Request(writer);
+            });
+
+            Assert.False(holder.IsLeaseValid);
+        }
+    }
+
+    /// <summary>The coordinator's machine fails, so no connection closes. No other call makes a voter take over.</summary>
+    [Theory]
+    [InlineData(0.5)]
+    [InlineData(10)]
+    [InlineData(16)]
+    [InlineData(18.5)]
+    [InlineData(19.9)]
+    public void Time_to_live_survives_a_crash_of_the_coordinator(double crashSeconds)
+    {
+        for (var seed = 1; seed <= 5; seed++)
+        {
+            var world = Create((ulong)seed);
+            var (start, coordinator) = (world.Now, world.Nodes.Single(node => node.Engine.IsLeading));
+            var voter = world.Nodes.First(node => node.Engine.IsVoter && node != coordinator);
+            Outsider(world, 0).Write(
+                new WriteStore([], [new SetEntry("code", PayloadKind.Text, default, TimeSpan.FromSeconds(20))]), TimeSpan.FromSeconds(1), static _ => { });
+            world.Run(TimeSpan.FromSeconds(crashSeconds / coordinator.Clock.Rate));
+
+            coordinator.Kill();
+            Assert.True(world.Run(TimeSpan.FromSeconds(40), () => StateOf(voter).Find("code") is null));
+
+            Assert.InRange(TimeSpan.FromTicks(world.Now - start).TotalSeconds, 20 / world.Nodes.Max(node => node.Clock.Rate), 22);
+        }
     }
 
     [Fact]
@@ -181,15 +278,33 @@ public sealed class TakeoverTests
         Assert.Empty(state!.Locks.Leases);
     }
 
-    private static CoordinationWorld Create(ulong seed, int nodes = 5, CoordinationPlant? plant = null, bool isDurable = true)
+    private static CoordinationWorld Create(ulong seed, int nodes = 5, CoordinationPlant? plant = null, bool isDurable = true, int leaseSeconds = 10)
     {
-        var world = new CoordinationWorld(new CoordinationSetup { Seed = seed, Nodes = nodes, Users = 0, LeaseTime = LeaseTime, IsDurable = isDurable }, plant);
+        var world = new CoordinationWorld(
+            new CoordinationSetup { Seed = seed, Nodes = nodes, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = isDurable }, plant);
         world.Start();
         Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(node => !node.Engine.Lineage.IsNone)));
         var isWritten = false;
         world.Nodes[0].Write(new WriteStore([], []), TimeSpan.FromSeconds(10), _ => isWritten = true);
         Assert.True(world.Run(TimeSpan.FromSeconds(10), () => isWritten));
         return world;
+    }
+
+    private static (CoordinationWorld World, CoordinationNode Holder, CoordinationNode Next) CreateWithStalls(
+        ulong seed, double offsetSeconds, CoordinationPlant? plant = null)
+    {
+        var world = Create(seed, plant: plant);
+        var (holder, next) = (Outsider(world, 0), Outsider(world, 1));
+        Take(world, holder);
+        Request(next);
+        foreach (var (index, voter) in world.Nodes.Where(node => node.Engine.IsVoter).Index())
+        {
+            world.After(TimeSpan.FromSeconds(index * offsetSeconds), () => voter.Stall(TimeSpan.FromSeconds(0.7), TimeSpan.FromSeconds(7)));
+        }
+
+        world.Run(TimeSpan.FromSeconds(20 + seed));
+        Assert.Equal(LockUpdateKind.Granted, Assert.Single(holder.Updates).News.Kind);
+        return (world, holder, next);
     }
 
     /// <summary>A node that does not vote.</summary>

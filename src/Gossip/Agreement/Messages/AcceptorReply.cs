@@ -14,7 +14,8 @@ internal abstract record AcceptorReply
 /// <param name="Ballot">The ballot of the request.</param>
 /// <param name="Accepted">The ballot of the accepted value.</param>
 /// <param name="Delta">The accepted value, as a delta from the proposer's value.</param>
-internal sealed record Promise(Ballot Ballot, Ballot Accepted, ValueDelta Delta) : AcceptorReply;
+/// <param name="Note">The note of the round with the accepted value, if the acceptor has it.</param>
+internal sealed record Promise(Ballot Ballot, Ballot Accepted, ValueDelta Delta, RoundNote? Note = null) : AcceptorReply;
 
 /// <summary>The acceptor accepted the value.</summary>
 /// <param name="Ballot">The ballot of the request.</param>

@@ -27,7 +27,8 @@ internal sealed record Prepare(Ballot Ballot, Position Known) : AcceptorRequest;
 /// "CASPaxos" §2.2.1).
 /// </param>
 /// <param name="Delta">The value, as a delta from the value that the acceptor is expected to have.</param>
-internal sealed record Accept(Ballot Ballot, Ballot NextBallot, ValueDelta Delta) : AcceptorRequest;
+/// <param name="Note">The body of a <see cref="RoundNote"/> for the next coordinator, or empty.</param>
+internal sealed record Accept(Ballot Ballot, Ballot NextBallot, ValueDelta Delta, ReadOnlyMemory<byte> Note = default) : AcceptorRequest;
 
 /// <summary>Asks for the accepted value, without changing the acceptor's state.</summary>
 /// <param name="Known">The position of the reader's value.</param>

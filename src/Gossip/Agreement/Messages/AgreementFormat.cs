@@ -21,6 +21,7 @@ internal sealed class AgreementFormat(ValueFormat values)
     private const int OtherAcceptorField = 13;
     private const int HeightField = 14;
     private const int AgeField = 15;
+    private const int NoteField = 16;
     private const int Overhead = 512;
 
     private readonly ValueDeltaFormat _deltas = new(values);
@@ -69,7 +70,7 @@ internal sealed class AgreementFormat(ValueFormat values)
         request = fields.Kind switch
         {
             Kind.Prepare => new Prepare(fields.Ballot, fields.Position),
-            Kind.Accept when fields.Delta is { } delta => new Accept(fields.Ballot, fields.OtherBallot, delta),
+            Kind.Accept when fields.Delta is { } delta => new Accept(fields.Ballot, fields.OtherBallot, delta, fields.Note),
             Kind.Query => new Query(fields.Position, fields.Flag),
             Kind.Stage when fields.Value is { } value => new Stage(fields.Ballot, value),
             Kind.Install when fields.Value is { } value => new Install(fields.Ballot, value),
@@ -91,7 +92,8 @@ internal sealed class AgreementFormat(ValueFormat values)
         var good = TryRead(bytes, out Fields fields);
         reply = fields.Kind switch
         {
-            Kind.Promise when fields.Delta is { } delta => new Promise(fields.Ballot, fields.OtherBallot, delta),
+            Kind.Promise when fields.Delta is { } delta => new Promise(
+                fields.Ballot, fields.OtherBallot, delta, fields.Note is null ? null : new RoundNote(fields.Note, TimeSpan.FromTicks((long)fields.Age))),
             Kind.Accepted => new Accepted(fields.Ballot),
             Kind.Rejected => new Rejected(fields.Ballot, fields.OtherBallot),
             Kind.NeedsBase => new NeedsBase(fields.Ballot, fields.Position),
@@ -129,6 +131,7 @@ internal sealed class AgreementFormat(ValueFormat values)
                 AgreementFields.Write(ref writer, BallotField, accept.Ballot);
                 AgreementFields.Write(ref writer, OtherBallotField, accept.NextBallot);
                 ValueDeltaFormat.Write(ref writer, DeltaField, accept.Delta);
+                WriteNote(ref writer, accept.Note);
                 break;
             case Query query:
                 AgreementFields.Write(ref writer, PositionField, query.Known);
@@ -162,6 +165,8 @@ internal sealed class AgreementFormat(ValueFormat values)
                 AgreementFields.Write(ref writer, BallotField, promise.Ballot);
                 AgreementFields.Write(ref writer, OtherBallotField, promise.Accepted);
                 ValueDeltaFormat.Write(ref writer, DeltaField, promise.Delta);
+                WriteNote(ref writer, promise.Note?.Body ?? default);
+                writer.Number(AgeField, (ulong)(promise.Note?.Age.Ticks ?? 0));
                 break;
             case Accepted accepted:
                 AgreementFields.Write(ref writer, BallotField, accepted.Ballot);
@@ -206,6 +211,14 @@ internal sealed class AgreementFormat(ValueFormat values)
             case RegisterCopy copy:
                 Write(ref writer, copy);
                 break;
+        }
+    }
+
+    private static void WriteNote(ref WireWriter writer, ReadOnlyMemory<byte> note)
+    {
+        if (!note.IsEmpty)
+        {
+            writer.Bytes(NoteField, note.Span);
         }
     }
 
@@ -312,6 +325,9 @@ internal sealed class AgreementFormat(ValueFormat values)
                 case AgeField:
                     reader.Read(ref fields.Age);
                     break;
+                case NoteField:
+                    fields.Note = reader.Bytes.IsEmpty ? null : reader.Bytes.ToArray();
+                    break;
                 case OtherAcceptorField:
                     good = AgreementFields.TryReadAcceptor(reader.Bytes, out fields.OtherAcceptor);
                     break;
@@ -339,6 +355,7 @@ internal sealed class AgreementFormat(ValueFormat values)
         public bool Flag;
         public ulong Height;
         public ulong Age;
+        public byte[]? Note;
         public Configuration? Configuration;
     }
 }

@@ -132,7 +132,7 @@ internal sealed partial class Proposer
         }
         else if (_phase == Phase.Preparing && _promises.Count > 0)
         {
-            var (accepted, value) = _promises.First().Value;
+            var (accepted, value, _) = _promises.First().Value;
             Send(absent.To, new Install(accepted, value));
         }
         else if (IsEarlier(absent.Register) && absent.Configuration is { } earlier && !(earlier.Epoch < _earlierEpoch?.Configuration.Epoch))

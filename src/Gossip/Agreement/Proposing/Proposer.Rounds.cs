@@ -10,6 +10,7 @@ internal sealed partial class Proposer
 
     private readonly List<Submission> _round = [];
     private RegisterValue? _proposed;
+    private ReadOnlyMemory<byte> _note;
     private Ballot _nextBallot;
     private Lineage _newLineage;
     private SuccessorContent? _successorContent;
@@ -104,7 +105,7 @@ internal sealed partial class Proposer
 
         var (batch, after) = mustConfirm ? (Batch.Identity, before) : Finish(evaluation, before);
         _history.Add(new ValueDelta(before.Position, [batch], null, after.Position));
-        _proposed = after;
+        (_proposed, _note) = (after, maintenance?.CreateNote(_now) ?? default);
         _nextBallot = new Ballot(++_highestRound, self); // above all known promises, so an acceptor that rejected _ballot can vote in the next round
         Enter(Phase.Accepting);
         _votes.Begin(_configuration!, _storesNeeded);
@@ -154,7 +155,7 @@ internal sealed partial class Proposer
     {
         foreach (var acceptor in acceptors)
         {
-            Send(acceptor, new Accept(_ballot, _nextBallot, _history.Since(_held[acceptor], _proposed!)));
+            Send(acceptor, new Accept(_ballot, _nextBallot, _history.Since(_held[acceptor], _proposed!), _note));
         }
     }
 

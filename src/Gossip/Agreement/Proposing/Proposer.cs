@@ -15,7 +15,7 @@ internal sealed partial class Proposer(
 
     private readonly Queue<Submission> _waiting = [];
     private readonly Votes _votes = new();
-    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value)> _promises = [];
+    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> _promises = [];
     private readonly Dictionary<AcceptorId, Position> _held = [];
     private readonly SessionExpiry _sessions = new(timing.SessionRetention);
     private readonly History _history = new();
@@ -309,7 +309,7 @@ internal sealed partial class Proposer(
             return;
         }
 
-        _promises[promise.From] = (promise.Accepted, value);
+        _promises[promise.From] = (promise.Accepted, value, promise.Note);
         _votes.Agree(promise.From);
         if (!_votes.IsWon)
         {
@@ -318,7 +318,7 @@ internal sealed partial class Proposer(
 
         // Only the value with the highest ballot can have been chosen already, so all further changes must build on it.
         var highest = Ballot.None;
-        foreach (var (acceptor, (accepted, held)) in _promises)
+        foreach (var (acceptor, (accepted, held, _)) in _promises)
         {
             _held[acceptor] = held.Position;
             if (accepted >= highest)
@@ -331,9 +331,13 @@ internal sealed partial class Proposer(
         _sessions.Begin(_now);
 
         // Restart the maintenance timers, unless this proposer opened the epoch itself and no round has run in it since.
-        if (highest != Ballot.None || _register != _openedEpoch)
+        if (maintenance is not null && (highest != Ballot.None || _register != _openedEpoch))
         {
-            maintenance?.OnBecameCoordinator(_now);
+            maintenance.OnBecameCoordinator(_now, _promises.Values.FirstOrDefault(other => other.Accepted == highest && other.Note is not null).Note);
+            foreach (var submission in _waiting)
+            {
+                maintenance.OnChangeReceived(_now, submission.Change);
+            }
         }
 
         _phase = Phase.Leading;

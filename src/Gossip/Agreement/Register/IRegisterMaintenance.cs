@@ -14,9 +14,14 @@ internal interface IRegisterMaintenance
 
     /// <summary>
     /// Called when this node becomes the coordinator. At that point a majority has promised this node's ballot, so a new round with an earlier coordinator's
-    /// ballot cannot succeed.
+    /// ballot cannot succeed. <see cref="OnChangeReceived"/> is then called again for each waiting change.
     /// </summary>
-    void OnBecameCoordinator(long now);
+    /// <param name="now">The time.</param>
+    /// <param name="note">The note of the latest round, or null if it is not known.</param>
+    void OnBecameCoordinator(long now, RoundNote? note);
+
+    /// <summary>Creates the body of the <see cref="RoundNote"/> for the round that is starting, or returns an empty buffer.</summary>
+    ReadOnlyMemory<byte> CreateNote(long now);
 
     /// <summary>Does the work that is due at the given time.</summary>
     void OnTick(long now);

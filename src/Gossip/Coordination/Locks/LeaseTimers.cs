@@ -10,17 +10,18 @@ namespace Gossip.Coordination;
 /// </summary>
 /// <remarks>
 /// A lease always expires for its holder first. The holder measures the lease from when it sent its last confirmed renewal. The coordinator measures it from
-/// when the last renewal arrived, which is later. A new coordinator restarts every lease's timer when it takes over. The takeover also comes after the holder
-/// sent its renewal, because a majority accepted that renewal before promising the new coordinator's ballot.
+/// when the last renewal arrived, which is later. A new coordinator continues the timers in the <see cref="TimersNote"/> of the latest round, which covers
+/// all confirmed renewals. It restarts all other timers. That is safe too, because a majority accepted each confirmed renewal before promising the new ballot.
 /// </remarks>
-internal sealed class LeaseTimers : IRegisterMaintenance
+/// <param name="getFloor">Gets the <see cref="CoordinationChange.Floor"/>, above which a successor's fencing tokens begin.</param>
+internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
 {
     /// <summary>The interval at which the coordinator checks the time.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// The longest normal gap between two checks. A longer gap means that the process was paused. Unread renewals may then be waiting in its socket buffers, so
-    /// the lease timers restart, and the gap does not count as elapsed time.
+    /// The longest normal gap between two checks. A longer gap means that the process was paused, or that there was no coordinator. Renewals could not be
+    /// processed meanwhile, so the rest of the gap is added to all leases.
     /// </summary>
     public static readonly TimeSpan LongestGap = TimeSpan.FromMilliseconds(600);
 
@@ -30,10 +31,20 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     /// </summary>
     private const int MaxResentGrants = 1000;
 
+    /// <summary>The largest number of leases in a note. It keeps the messages of a round small, and names the leases that are silent longest.</summary>
+    private const int MaxNotedLeases = 32;
+
     /// <summary>
-    /// How often the register's clock is committed while there are entries with a time to live. A new coordinator continues from the last committed time.
+    /// How often the register's clock is committed while there are entries with a time to live. A new coordinator that gets no note continues from the last
+    /// committed time.
     /// </summary>
-    private static readonly TimeSpan ClockPeriod = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ClockPeriod = TimeSpan.FromSeconds(1);
+
+    /// <summary>The timeout that replaces <see cref="RoundTimeout"/> while rounds are due every <see cref="ClockPeriod"/>.</summary>
+    private static readonly TimeSpan ClockRoundTimeout = ClockPeriod + (2 * Period);
+
+    /// <summary>An entry expires soon if the voters might not replace a failed coordinator by then, with <see cref="ClockRoundTimeout"/>.</summary>
+    private static readonly TimeSpan ExpiresSoon = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// How long voters go without seeing a consensus round before they check that there is still a coordinator. A shorter lease lowers it to its duration.
@@ -41,9 +52,8 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The timeout that replaces <see cref="RoundTimeout"/> while a node is waiting for a lock. It is short because a new coordinator restarts all lease
-    /// timers. Each second without a coordinator therefore delays the takeover of a dead holder's lock. Gossip would take several seconds to detect that the
-    /// coordinator's machine has failed. The short timeout costs two rounds a second.
+    /// The timeout that replaces <see cref="RoundTimeout"/> while a node is waiting for a lock, or an entry expires soon. Each second without a coordinator
+    /// can delay both. Gossip would take several seconds to detect that the coordinator's machine has failed. The short timeout costs two rounds a second.
     /// </summary>
     private static readonly TimeSpan ContendedRoundTimeout = TimeSpan.FromMilliseconds(250);
 
@@ -54,14 +64,20 @@ internal sealed class LeaseTimers : IRegisterMaintenance
 
     private readonly Dictionary<long, long> _renewedAt = [];
     private readonly List<(NodeInstance To, CoordinationEvent Event)> _events = [];
+    private long[] _notedLeases = [];
     private long _checkedAt;
-    private long _scannedAt;
+
+    /// <summary>The time that counts towards leases, which leaves out long gaps. The renewals and the next two fields are measured in it.</summary>
+    private long _counted;
+    private long _scanAt;
     private long _pausedSince;
-    private long _clockAt;
-    private TimeSpan? _clock;
+
+    /// <summary>The difference between the register's clock and this node's monotonic clock.</summary>
+    private long _clockOffset;
+    private bool _isPaused;
     private bool _isClockUpdateRequested;
     private bool _isIdle;
-    private long? _notifiedVersion;
+    private CoordinationState? _chosen;
     private long _watchersNotifiedAt;
     private CoordinationState? _pendingNotifications;
 
@@ -73,26 +89,36 @@ internal sealed class LeaseTimers : IRegisterMaintenance
 
     public long NextDeadline =>
         Math.Min(
-            _isIdle ? long.MaxValue : _checkedAt + Period.Ticks,
+            _isIdle ? long.MaxValue : _checkedAt + (_scanAt > _counted ? _scanAt - _counted : Period.Ticks),
             _pendingNotifications is null ? long.MaxValue : _watchersNotifiedAt + MinNotificationInterval.Ticks);
 
-    public void OnBecameCoordinator(long now)
+    public void OnBecameCoordinator(long now, RoundNote? note)
     {
-        (_checkedAt, _scannedAt, _pausedSince, _clock, _notifiedVersion, _pendingNotifications, _isIdle) = (now, 0, now, null, null, null, false);
+        (_checkedAt, _scanAt, _pausedSince, _clockOffset) = (now, _counted, _counted, -now);
+        (_chosen, _pendingNotifications, _isIdle, _notedLeases) = (null, null, false, []);
         _renewedAt.Clear();
+        if (note is not { Age.Ticks: <= TimersNote.MaxTicks } || TimersNote.Read(note.Body.Span) is not { } timers)
+        {
+            return;
+        }
+
+        var notedAt = _counted - Math.Min(note.Age.Ticks, LongestGap.Ticks);
+        _pausedSince = notedAt - timers.Paused.Ticks;
+        _clockOffset += (timers.Clock + note.Age).Ticks;
+        foreach (var (lease, silence) in timers.Silences)
+        {
+            _renewedAt[lease] = notedAt - silence.Ticks;
+        }
     }
+
+    public ReadOnlyMemory<byte> CreateNote(long now) => _isIdle ? default : new TimersNote(
+        TimeSpan.FromTicks(now + _clockOffset),
+        TimeSpan.FromTicks(_isPaused ? _counted - _pausedSince : 0),
+        [.. _notedLeases.Select(lease => (lease, TimeSpan.FromTicks(_counted - _renewedAt[lease])))]).Encode();
 
     public void OnTick(long now)
     {
-        var gap = now - _checkedAt;
-        _checkedAt = now;
-        if (gap > LongestGap.Ticks)
-        {
-            _renewedAt.Clear();
-            _pausedSince = now;
-            _clockAt += gap;
-        }
-
+        Count(now);
         NotifyWatchers(now);
     }
 
@@ -100,7 +126,8 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     {
         if (OperationFormat.ReadHeader(change.Body.Span, out var hasTimeToLive) is > 0 and var lease)
         {
-            _renewedAt[lease] = now;
+            Count(now);
+            _renewedAt[lease] = _counted;
         }
 
         _isClockUpdateRequested |= hasTimeToLive;
@@ -110,14 +137,11 @@ internal sealed class LeaseTimers : IRegisterMaintenance
     {
         OnTick(now);
         var coordinationState = (CoordinationState)state;
-        if (_clock is null)
-        {
-            (_clock, _clockAt) = (coordinationState.Clock, now);
-        }
-
-        var clock = _clock.Value + TimeSpan.FromTicks(now - _clockAt);
-        var expired = now - _scannedAt >= Period.Ticks ? FindExpiredLeases(now, coordinationState) : [];
-        var endsPause = coordinationState.Pause > TimeSpan.Zero && now - _pausedSince >= coordinationState.Pause.Ticks;
+        _clockOffset = Math.Max(_clockOffset, coordinationState.Clock.Ticks - now);
+        _isPaused = coordinationState.Pause > TimeSpan.Zero;
+        var clock = TimeSpan.FromTicks(now + _clockOffset);
+        var expired = _counted >= _scanAt || _renewedAt.Count != coordinationState.Locks.Leases.Count ? ScanLeases(coordinationState) : [];
+        var endsPause = _isPaused && _counted - _pausedSince >= coordinationState.Pause.Ticks;
         var isClockDue = _isClockUpdateRequested
             || (!coordinationState.Store.Expiring.IsEmpty
                 && (coordinationState.Store.Expiring[0].Number <= clock.Ticks || clock - coordinationState.Clock >= ClockPeriod));
@@ -126,16 +150,16 @@ internal sealed class LeaseTimers : IRegisterMaintenance
             return default;
         }
 
-        _isClockUpdateRequested = false;
-        return OperationFormat.Encode(new AdvanceTime(expired, clock, endsPause));
+        (_isClockUpdateRequested, _isIdle) = (false, false);
+        return OperationFormat.Encode(new AdvanceTime(expired, clock, endsPause) { Floor = endsPause ? getFloor() : 0 });
     }
 
     public void OnChosen(long now, IRegisterState state)
     {
-        var (coordinationState, previousVersion) = ((CoordinationState)state, _notifiedVersion);
-        _notifiedVersion = coordinationState.Version;
+        var (coordinationState, previous) = ((CoordinationState)state, _chosen);
+        _chosen = coordinationState;
         _isIdle = IsIdle(coordinationState);
-        if (previousVersion is null)
+        if (previous is null)
         {
             // This coordinator does not know which notifications the previous one sent, so it notifies all nodes with a lease, and announces granted locks
             // again.
@@ -144,23 +168,26 @@ internal sealed class LeaseTimers : IRegisterMaintenance
             return;
         }
 
-        if (previousVersion == coordinationState.Version)
+        if (previous.Version == coordinationState.Version
+            || (ReferenceEquals(previous.Locks, coordinationState.Locks) && ReferenceEquals(previous.Store, coordinationState.Store)))
         {
-            return;
+            return; // at most the clock has advanced
         }
 
-        NotifyHolders(coordinationState, coordinationState.Locks.GrantsSince(previousVersion.Value).Where(static grant => grant.HasWaited));
+        NotifyHolders(coordinationState, coordinationState.Locks.GrantsSince(previous.Version).Where(static grant => grant.HasWaited));
         _pendingNotifications = coordinationState.Locks.Watching.IsEmpty ? null : coordinationState;
         NotifyWatchers(now);
     }
 
-    public TimeSpan? CoordinatorTimeout(IRegisterState state)
+    public TimeSpan? CoordinatorTimeout(IRegisterState state) => (CoordinationState)state switch
     {
-        var coordinationState = (CoordinationState)state;
-        return IsIdle(coordinationState) ? null
-            : coordinationState.Locks.HasWaiting ? ContendedRoundTimeout
-            : coordinationState.Locks.Leases.Values.Select(static lease => lease.Duration).Append(RoundTimeout).Min();
-    }
+        var idle when IsIdle(idle) => null,
+        { Locks.HasWaiting: true } => ContendedRoundTimeout,
+        { Store.Expiring: [var first, ..], Clock: var clock } => first.Number <= (clock + ExpiresSoon).Ticks ? ContendedRoundTimeout : ClockRoundTimeout,
+        var other => other.Locks.Leases.Values.Select(static lease => lease.Duration).Append(RoundTimeout).Min(),
+    };
+
+    private void Count(long now) => (_counted, _checkedAt) = (_counted + Math.Min(now - _checkedAt, LongestGap.Ticks), now);
 
     private static bool IsIdle(CoordinationState state) => state is { Locks.Leases.IsEmpty: true, Store.Expiring.IsEmpty: true, Pause.Ticks: 0 };
 
@@ -176,17 +203,23 @@ internal sealed class LeaseTimers : IRegisterMaintenance
         }
     }
 
-    /// <summary>Finds the expired leases. The timer of a lease that is seen for the first time starts now.</summary>
-    private ImmutableArray<long> FindExpiredLeases(long now, CoordinationState state)
+    /// <summary>Finds the expired leases, and those for the note. The timer of a lease that is seen for the first time starts now.</summary>
+    private ImmutableArray<long> ScanLeases(CoordinationState state)
     {
-        _scannedAt = now;
         var leases = state.Locks.Leases;
         var expired = ImmutableArray.CreateBuilder<long>();
+        _scanAt = _counted + Period.Ticks;
         foreach (var (number, lease) in leases)
         {
-            if (!_renewedAt.TryAdd(number, now) && now - _renewedAt[number] >= lease.Duration.Ticks)
+            _renewedAt.TryAdd(number, _counted);
+            var expiry = _renewedAt[number] + lease.Duration.Ticks;
+            if (expiry <= _counted)
             {
                 expired.Add(number);
+            }
+            else
+            {
+                _scanAt = Math.Min(_scanAt, expiry);
             }
         }
 
@@ -198,6 +231,7 @@ internal sealed class LeaseTimers : IRegisterMaintenance
             }
         }
 
+        _notedLeases = [.. leases.Keys.OrderBy(number => _renewedAt[number]).Take(MaxNotedLeases)];
         return expired.ToImmutable();
     }
 }

@@ -14,7 +14,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// <summary>The longest time that a leaving node waits for the release of its locks.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly LeaseTimers _leaseTimers = new();
+    private readonly LeaseTimers _leaseTimers;
     private readonly TableVersionFeed _versions = new();
     private readonly NodeLocks _locks;
     private readonly TimeProvider _time;
@@ -24,6 +24,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     public CoordinationHost(RegisterHosting hosting, AgreementSetup setup, IAcceptorStore store, TimeSpan leaseTime)
     {
         (_time, _operationTimeout, LeaseTime) = (hosting.Time, hosting.Options.Table!.OperationTimeout, leaseTime);
+        _leaseTimers = new LeaseTimers(GetFloor);
         Agreement = hosting.CreateHost(RegisterRole.Coordination, setup with { Maintenance = _leaseTimers }, store, this);
         _locks = new NodeLocks(Agreement, Encode, ObserveVersion, leaseTime, _operationTimeout, _time, hosting.Logger);
         _cleanupTask = CleanUpWhenEndedAsync();
@@ -142,7 +143,9 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// <summary>
     /// Encodes an operation together with the current time. If the register is new, it uses that time, in microseconds, as its first version number.
     /// </summary>
-    private byte[] Encode(CoordinationChange change) => OperationFormat.Encode(change.WithFloor((long)HybridTimestamp.ToMicros(_time.GetUtcNow())));
+    private byte[] Encode(CoordinationChange change) => OperationFormat.Encode(change.WithFloor(GetFloor()));
+
+    private long GetFloor() => (long)HybridTimestamp.ToMicros(_time.GetUtcNow());
 
     /// <summary>
     /// Gets the locally known state if it has at least the given version, and otherwise reads the state from the voters. Returns null if the voters do not

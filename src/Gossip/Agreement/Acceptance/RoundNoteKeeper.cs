@@ -1,0 +1,22 @@
+namespace Gossip.Agreement;
+
+/// <summary>Keeps the <see cref="RoundNote"/> of the last round that an acceptor accepted, and adds it to the acceptor's promises.</summary>
+internal sealed class RoundNoteKeeper
+{
+    private (RegisterId Register, Ballot Ballot) _round;
+    private ReadOnlyMemory<byte> _note;
+    private long _receivedAt;
+
+    /// <summary>Handles a request and the acceptor's reply. Returns the reply to send.</summary>
+    public AcceptorReply OnReply(long now, AcceptorRequest request, AcceptorReply reply)
+    {
+        if (request is Accept accept && reply is Accepted && _round != (accept.Register, accept.Ballot))
+        {
+            (_round, _note, _receivedAt) = ((accept.Register, accept.Ballot), accept.Note, now);
+        }
+
+        return reply is Promise promise && !_note.IsEmpty && _round == (request.Register, promise.Accepted)
+            ? promise with { Note = new RoundNote(_note, TimeSpan.FromTicks(now - _receivedAt)) }
+            : reply;
+    }
+}
