@@ -362,9 +362,9 @@ internal sealed partial class AgreementEngine
         ProcessOutput(now);
     }
 
-    public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline)
+    public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, bool isUrgent = false)
     {
-        _client.Change(now, ticket, body, deadline);
+        _client.Change(now, ticket, body, deadline, isUrgent);
         ProcessOutput(now);
     }
 

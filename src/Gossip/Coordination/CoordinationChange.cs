@@ -15,6 +15,9 @@ internal abstract record CoordinationChange
     /// </summary>
     public long Floor { get; init; }
 
+    /// <summary>Whether the operation overtakes the node's other waiting operations. Those that keep or end the lease do, so load cannot cost a lock.</summary>
+    public bool IsUrgent => this is RenewLease or OpenLease or CloseLease;
+
     /// <summary>
     /// Sets <see cref="Floor"/> if this operation can be the first one applied to a register. Other client operations need an existing lease, so they cannot be
     /// first. The floor is set even if this node knows an existing register, because that register may since have been replaced by a new one.

@@ -268,7 +268,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Plant.Deadline(change, Clock.Now.Ticks, deadline));
+            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Plant.Deadline(change, Clock.Now.Ticks, deadline), change.IsUrgent);
         }
 
         foreach (var item in news)

@@ -133,6 +133,8 @@ internal abstract class KeeperDecorator(IRegisterMaintenance inner) : IRegisterM
 
     public ReadOnlyMemory<byte> CreateNote(long now) => inner.CreateNote(now);
 
+    public bool IsUrgent(Change change) => inner.IsUrgent(change);
+
     public virtual void OnTick(long now) => inner.OnTick(now);
 
     public virtual void OnChangeReceived(long now, Change change) => inner.OnChangeReceived(now, change);

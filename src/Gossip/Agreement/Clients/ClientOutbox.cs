@@ -26,7 +26,7 @@ internal sealed class ClientOutbox
 /// <param name="Result">The result of a change.</param>
 /// <param name="Value">The value that a read returned.</param>
 /// <param name="SilentAcceptors">The acceptors that did not answer before the timeout.</param>
-/// <param name="WasBusy">Whether the last answer before the timeout was that the voters are overloaded.</param>
+/// <param name="WasBusy">Whether the voters were overloaded: they said so, or were still answering earlier changes of this node.</param>
 internal sealed record ClientResult(
     long Ticket,
     ClientStatus Status,

@@ -17,6 +17,8 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
     private readonly List<(long Ticket, long Deadline)> _queued = [];
     private readonly List<(long Ticket, long Deadline)> _inFlight = [];
+    private long _queuedDeadline = long.MaxValue;
+    private long _inFlightDeadline = long.MaxValue;
     private QuorumRead? _query;
     private ulong _tag = FirstTag;
     private uint _nextDataSource;
@@ -37,29 +39,16 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
     public int WaitingCount => _queued.Count + _inFlight.Count;
 
-    public long NextDeadline
-    {
-        get
-        {
-            var next = _retryAt;
-            foreach (var (_, deadline) in _queued)
-            {
-                next = Math.Min(next, deadline);
-            }
-
-            foreach (var (_, deadline) in _inFlight)
-            {
-                next = Math.Min(next, deadline);
-            }
-
-            return next;
-        }
-    }
+    public long NextDeadline => Math.Min(_retryAt, Math.Min(_queuedDeadline, _inFlightDeadline));
 
     /// <summary>The latest deadline of the reads that the current query serves.</summary>
     public long LastDeadline => _inFlight.Count == 0 ? 0 : _inFlight.Max(read => read.Deadline);
 
-    public void Add(long ticket, long deadline) => _queued.Add((ticket, deadline));
+    public void Add(long ticket, long deadline)
+    {
+        _queued.Add((ticket, deadline));
+        _queuedDeadline = Math.Min(_queuedDeadline, deadline);
+    }
 
     /// <summary>Whether a reply is for a read, and not for the node's proposer.</summary>
     public static bool IsForRead(AcceptorReply reply) => reply.Tag >= FirstTag;
@@ -85,6 +74,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
             _timeout = TimeSpan.FromTicks(Math.Min(_timeout.Ticks * 2, timing.TimeoutMax.Ticks));
         }
 
+        (_inFlightDeadline, _queuedDeadline) = (Math.Min(_inFlightDeadline, _queuedDeadline), long.MaxValue);
         _inFlight.AddRange(_queued);
         _queued.Clear();
         var own = configuration.Acceptors.FirstOrDefault(acceptor => acceptor.Node == self);
@@ -174,8 +164,8 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
     public void Expire(long now)
     {
-        Expire(_queued, now);
-        Expire(_inFlight, now);
+        _queuedDeadline = _queuedDeadline <= now ? Expire(_queued, now) : _queuedDeadline;
+        _inFlightDeadline = _inFlightDeadline <= now ? Expire(_inFlight, now) : _inFlightDeadline;
         if (_inFlight.Count == 0)
         {
             ResetQuery();
@@ -191,6 +181,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
         _queued.Clear();
         _inFlight.Clear();
+        (_queuedDeadline, _inFlightDeadline) = (long.MaxValue, long.MaxValue);
         ResetQuery();
     }
 
@@ -218,7 +209,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         }
 
         _inFlight.Clear();
-        _timeout = timing.Timeout;
+        (_inFlightDeadline, _timeout) = (long.MaxValue, timing.Timeout);
         ResetQuery();
     }
 
@@ -229,7 +220,8 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         _retryAt = long.MaxValue;
     }
 
-    private void Expire(List<(long Ticket, long Deadline)> reads, long now)
+    /// <summary>Ends the reads whose deadline has passed, and returns the earliest deadline of the others.</summary>
+    private long Expire(List<(long Ticket, long Deadline)> reads, long now)
     {
         foreach (var (ticket, deadline) in reads)
         {
@@ -240,5 +232,6 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         }
 
         reads.RemoveAll(read => read.Deadline <= now);
+        return reads.Count == 0 ? long.MaxValue : reads.Min(static read => read.Deadline);
     }
 }

@@ -10,6 +10,21 @@ namespace Gossip.Agreement;
 internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, SeededRandom random, ClientOutbox outbox)
 {
     /// <summary>
+    /// The number of unanswered changes at which further ones wait in the backlog. It keeps the queues of the network, the coordinator and the disks short, so
+    /// that an urgent change passes them quickly. It is enough to fill the rounds of a busy coordinator.
+    /// </summary>
+    public const int MaxInFlight = 256;
+
+    /// <summary>The total size of the unanswered changes at which further ones wait, in bytes.</summary>
+    public const int MaxInFlightBytes = 512 * 1024;
+
+    /// <summary>
+    /// How far the sequence numbers may run ahead of the oldest unanswered change. The rest of <see cref="Sessions.MaxOutstanding"/> is left for urgent
+    /// changes.
+    /// </summary>
+    private const int MaxSequenceSpan = Sessions.MaxOutstanding * 3 / 4;
+
+    /// <summary>
     /// The maximum number of redirects before the client pauses. It prevents a busy loop among nodes that redirect to each other, or that are all down.
     /// </summary>
     private const int MaxHops = 3;
@@ -32,6 +47,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
     private readonly SortedDictionary<ulong, PendingChange> _pending = [];
     private readonly ClientReads _reads = new(self.Id, timing, outbox);
+    private readonly ChangeBacklog _backlog = new();
+    private int _pendingBytes;
     private ulong _sequence;
     private NodeId _leader;
     private long _answeredAt;
@@ -47,7 +64,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>The ballot in which <see cref="Known"/> was chosen.</summary>
     public Ballot KnownBallot => _reads.KnownBallot;
 
-    public int WaitingCount => _pending.Count + _reads.WaitingCount;
+    public int WaitingCount => _pending.Count + _backlog.Count + _reads.WaitingCount;
 
     /// <summary>The node to which a change would be sent. None while no configuration is known.</summary>
     private NodeId Leader => !_leader.IsNone || Configuration is null ? _leader : Configuration.Acceptors[0].Node;
@@ -56,7 +73,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     {
         get
         {
-            var next = _reads.NextDeadline;
+            var next = Math.Min(_reads.NextDeadline, _backlog.NextDeadline);
             foreach (var pending in _pending.Values)
             {
                 next = Math.Min(next, Math.Min(pending.Deadline, pending.RetryAt));
@@ -67,6 +84,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     }
 
     private ulong FirstOutstanding => _pending.Count == 0 ? _sequence + 1 : _pending.Keys.First();
+
+    private bool HasRoom => _pending.Count < MaxInFlight && _pendingBytes < MaxInFlightBytes && _sequence + 1 - FirstOutstanding < MaxSequenceSpan;
 
     /// <summary>Switches to an epoch (a list of voters), and resends all pending requests to its voters.</summary>
     public void Follow(long now, RegisterId register, Configuration configuration)
@@ -105,8 +124,18 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
     }
 
-    /// <summary>Requests a change.</summary>
-    public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline) => Begin(now, ticket, body, deadline);
+    /// <summary>Requests a change. While many changes are unanswered, it waits for its turn, unless it is urgent or empty.</summary>
+    public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, bool isUrgent = false)
+    {
+        if (isUrgent || body.IsEmpty || (_backlog.Count == 0 && HasRoom))
+        {
+            Begin(now, ticket, body, deadline);
+        }
+        else
+        {
+            _backlog.Add(new BackloggedChange(ticket, body, now, deadline));
+        }
+    }
 
     /// <summary>
     /// Asks the coordinator for an empty round, to find out whether it is still running. If it does not answer, another voter takes over. Does nothing if a
@@ -172,6 +201,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
                 Pause(now, pending, takeOverOnRetry: false);
                 break;
         }
+
+        SendBacklog(now);
     }
 
     /// <summary>Handles an acceptor's reply to a query.</summary>
@@ -230,6 +261,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             }
         }
 
+        SendBacklog(now);
         _reads.Expire(now);
         if (_reads.IsContested(now))
         {
@@ -247,7 +279,28 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             Complete(pending, pending.IsSent ? ClientStatus.Abandoned : ClientStatus.Stopped);
         }
 
+        while (_backlog.Count > 0)
+        {
+            outbox.Results.Add(new ClientResult(_backlog.TakeOldest().Ticket, ClientStatus.Stopped));
+        }
+
         _reads.Stop();
+    }
+
+    /// <summary>Ends the waiting changes whose deadline has passed, and sends those for which there is room.</summary>
+    private void SendBacklog(long now)
+    {
+        while (_backlog.NextDeadline <= now)
+        {
+            var late = _backlog.TakeNextDue();
+            outbox.Results.Add(new ClientResult(late.Ticket, ClientStatus.NotSent, WasBusy: _answeredAt > late.RequestedAt + ((now - late.RequestedAt) / 2)));
+        }
+
+        while (_backlog.Count > 0 && HasRoom)
+        {
+            var next = _backlog.TakeOldest();
+            Begin(now, next.Ticket, next.Body, next.Deadline);
+        }
     }
 
     private void UpdateReads(long now)
@@ -273,6 +326,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             AttemptTimeout = TimeSpan.FromTicks(Math.Max(GetInitialTimeout().Ticks, minTimeout.Ticks)),
         };
         _pending.Add(pending.Id.Sequence, pending);
+        _pendingBytes += body.Length;
         Send(now, pending, takeOver: false);
     }
 
@@ -305,6 +359,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     private void Complete(PendingChange pending, ClientStatus status, ReadOnlyMemory<byte> result = default)
     {
         _pending.Remove(pending.Id.Sequence);
+        _pendingBytes -= pending.Body.Length;
         if (pending.Ticket != 0)
         {
             outbox.Results.Add(new ClientResult(pending.Ticket, status, result, WasBusy: pending is { IsPausing: true, TakeOverOnRetry: false }));

@@ -28,7 +28,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     /// </summary>
     public ProposalAnswer? Submit(long now, Proposal proposal)
     {
-        if (_bytes + proposal.Change.Body.Length > MaxBytes)
+        if (_bytes + proposal.Change.Body.Length > MaxBytes && !proposer.IsUrgent(proposal.Change))
         {
             return new ProposalAnswer(proposal.Change.Id, Verdict.Busy);
         }

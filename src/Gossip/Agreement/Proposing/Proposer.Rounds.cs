@@ -8,6 +8,9 @@ internal sealed partial class Proposer
     /// <summary>The maximum total size of the changes in one round, in bytes. The remaining changes wait for the next round.</summary>
     private const int MaxRoundBytes = 1024 * 1024;
 
+    /// <summary>The maximum number of changes in one round. An urgent change waits for the round in progress, so rounds must be short.</summary>
+    private const int MaxRoundChanges = 1024;
+
     private readonly List<Submission> _round = [];
     private RegisterValue? _proposed;
     private ReadOnlyMemory<byte> _note;
@@ -127,9 +130,10 @@ internal sealed partial class Proposer
     private void Evaluate(Evaluation evaluation)
     {
         var bytes = 0;
-        while (_waiting.TryPeek(out var submission) && (bytes == 0 || bytes + submission.Change.Body.Length <= MaxRoundBytes))
+        while (_waiting.First?.Value is { } submission && _round.Count < MaxRoundChanges
+            && (bytes == 0 || bytes + submission.Change.Body.Length <= MaxRoundBytes))
         {
-            _waiting.Dequeue();
+            _waiting.RemoveFirst();
             bytes += submission.Change.Body.Length;
             var outcome = evaluation.Run(submission.Change, out var result, submission.After);
             submission.Result = result;

@@ -6,11 +6,9 @@ internal sealed partial class Proposer
     /// <summary>Puts the changes of a failed round back at the front of the queue. Each change has a unique identity, so it cannot be applied twice.</summary>
     private void Requeue()
     {
-        var later = _waiting.ToArray();
-        _waiting.Clear();
-        foreach (var submission in _round.Concat(later))
+        for (var i = _round.Count - 1; i >= 0; i--)
         {
-            _waiting.Enqueue(submission);
+            _waiting.AddFirst(_round[i]);
         }
 
         _round.Clear();
@@ -26,10 +24,11 @@ internal sealed partial class Proposer
         _expireAt = long.MaxValue;
         for (var i = _waiting.Count; i > 0; i--)
         {
-            var submission = _waiting.Dequeue();
+            var submission = _waiting.First!.Value;
+            _waiting.RemoveFirst();
             if (submission.Deadline > _now)
             {
-                _waiting.Enqueue(submission);
+                _waiting.AddLast(submission);
                 _expireAt = Math.Min(_expireAt, submission.Deadline);
             }
             else

@@ -10,10 +10,10 @@ namespace Gossip.Agreement;
 internal sealed partial class Proposer(
     NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
 {
-    /// <summary>The maximum number of pending changes.</summary>
+    /// <summary>The maximum number of pending changes. Urgent changes are admitted up to twice that number.</summary>
     private const int MaxWaiting = 65536;
 
-    private readonly Queue<Submission> _waiting = [];
+    private readonly LinkedList<Submission> _waiting = [];
     private readonly Votes _votes = new();
     private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> _promises = [];
     private readonly Dictionary<AcceptorId, Position> _held = [];
@@ -139,11 +139,12 @@ internal sealed partial class Proposer(
     public void Submit(long now, long ticket, Change change, long deadline, bool takeOver, long? after = null)
     {
         _now = now;
+        var isUrgent = IsUrgent(change);
         if (_configuration is null)
         {
             Complete(ticket, Verdict.NoRegister);
         }
-        else if (WaitingCount >= MaxWaiting)
+        else if (WaitingCount >= (isUrgent ? 2 * MaxWaiting : MaxWaiting))
         {
             Complete(ticket, Verdict.Busy);
         }
@@ -153,12 +154,16 @@ internal sealed partial class Proposer(
         }
         else
         {
-            _waiting.Enqueue(new Submission(ticket, change, deadline, after));
+            var submission = new Submission(ticket, change, deadline, after);
+            _ = isUrgent ? _waiting.AddFirst(submission) : _waiting.AddLast(submission);
             _expireAt = Math.Min(_expireAt, deadline);
             maintenance?.OnChangeReceived(now, change);
             Advance();
         }
     }
+
+    /// <inheritdoc cref="IRegisterMaintenance.IsUrgent"/>
+    public bool IsUrgent(Change change) => maintenance?.IsUrgent(change) == true;
 
     /// <summary>Records that another proposer is active. New changes are redirected to it first.</summary>
     public void OnOtherProposer(long now, Ballot promised)

@@ -50,14 +50,13 @@ internal sealed class Evaluation(RegisterValue start)
             return ChangeOutcome.Sealed;
         }
 
-        switch (_sessions.FindResult(change, out result))
+        var known = _sessions.FindResult(change, out result);
+        switch (known)
         {
             case KnownResult.Found:
                 return ChangeOutcome.Done;
             case KnownResult.Stale:
                 return ChangeOutcome.Stale;
-            case KnownResult.TooMany:
-                return ChangeOutcome.TooMany;
         }
 
         if (change.Body.IsEmpty)
@@ -82,7 +81,8 @@ internal sealed class Evaluation(RegisterValue start)
             return ChangeOutcome.Done;
         }
 
-        if (!_sessions.TryAddResult(change, result, out var sessions))
+        // Only a change that stores a result needs room. So the renewal of a lease succeeds even if its session is full.
+        if (known == KnownResult.TooMany || !_sessions.TryAddResult(change, result, out var sessions))
         {
             result = default;
             return ChangeOutcome.TooMany;

@@ -26,6 +26,9 @@ internal interface IRegisterMaintenance
     /// <summary>Does the work that is due at the given time.</summary>
     void OnTick(long now);
 
+    /// <summary>Whether a change overtakes the waiting ones, and is admitted when the queue is full. Only small changes may be urgent.</summary>
+    bool IsUrgent(Change change);
+
     /// <summary>Called when a client's change arrives, before the change is evaluated.</summary>
     void OnChangeReceived(long now, Change change);
 

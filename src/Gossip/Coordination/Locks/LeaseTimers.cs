@@ -31,6 +31,9 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
     /// </summary>
     private const int MaxResentGrants = 1000;
 
+    /// <summary>A size that no encoded renewal exceeds.</summary>
+    private const int MaxRenewalBytes = 64;
+
     /// <summary>The largest number of leases in a note. It keeps the messages of a round small, and names the leases that are silent longest.</summary>
     private const int MaxNotedLeases = 32;
 
@@ -121,6 +124,8 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
         Count(now);
         NotifyWatchers(now);
     }
+
+    public bool IsUrgent(Change change) => change.Body.Length <= MaxRenewalBytes && OperationFormat.ReadHeader(change.Body.Span, out _) > 0;
 
     public void OnChangeReceived(long now, Change change)
     {

@@ -20,10 +20,10 @@ internal sealed partial class AgreementHost
     public void Post(Action action) => _pump.Post((_, _) => action(), runInline: true);
 
     /// <summary>Requests a change to the register. Must be called on the pump, which later calls <paramref name="onResult"/> with the result.</summary>
-    public void RequestChange(ReadOnlyMemory<byte> body, long deadline, Action<ClientResult> onResult)
+    public void RequestChange(ReadOnlyMemory<byte> body, long deadline, bool isUrgent, Action<ClientResult> onResult)
     {
         _changeCallbacks.Add(++_lastTicket, onResult);
-        _engine.Change(_pump.Now, _lastTicket, body, deadline);
+        _engine.Change(_pump.Now, _lastTicket, body, deadline, isUrgent);
     }
 
     /// <summary>Sends an event to a node, which may be this one. Delivery is not guaranteed.</summary>

@@ -120,7 +120,7 @@ internal sealed partial class AgreementHost
     }
 
     private string Diagnose(ClientResult result) => result.WasBusy
-        ? "The voters are overloaded. Too many changes are pending (the limits are 65536 changes or 32 MiB in total, and 1024 changes per node), "
+        ? "The voters are overloaded. More changes are waiting than they can commit in time, on this node or on all nodes together, "
             + "or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
         : _engine.DescribeUnavailability(_pump.Now);
 

@@ -281,7 +281,7 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         foreach (var (ticket, change, deadline) in _outbox.Changes)
         {
-            _register.RequestChange(_encode(change), deadline, result => OnResult(ticket, change, result));
+            _register.RequestChange(_encode(change), deadline, change.IsUrgent, result => OnResult(ticket, change, result));
         }
 
         _outbox.Clear();

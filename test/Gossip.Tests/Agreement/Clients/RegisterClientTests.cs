@@ -36,6 +36,43 @@ public sealed class RegisterClientTests
     }
 
     [Fact]
+    public void Changes_beyond_the_limit_wait_in_order_and_urgent_ones_overtake()
+    {
+        Follow();
+        var sent = Enumerable.Range(1, RegisterClient.MaxInFlight).Select(ticket => Change(ticket)).ToList();
+        _client.Change(_now, 1001, "late"u8.ToArray(), _now + 1);
+        _client.Change(_now, 1002, "first"u8.ToArray(), Deadline);
+        _client.Change(_now, 1003, "second"u8.ToArray(), Deadline);
+        Assert.Empty(_outbox.Proposals);
+
+        _client.Change(_now, 1004, "urgent"u8.ToArray(), Deadline, isUrgent: true);
+        Answer(A, TakeOne(), Verdict.Decided);
+        _client.OnTick(++_now);
+        Answer(A, sent[0], Verdict.Decided);
+        Assert.Equal("first"u8, TakeOne().Proposal.Change.Body.Span);
+
+        _client.Stop();
+        Assert.Contains(_outbox.Results, static result => result is { Ticket: 1001, Status: ClientStatus.NotSent });
+        Assert.Contains(_outbox.Results, static result => result is { Ticket: 1003, Status: ClientStatus.Stopped });
+    }
+
+    [Fact]
+    public void Unanswered_change_stops_later_ones_before_the_session_is_full()
+    {
+        Follow();
+        Change(1);
+        for (var ticket = 2; ticket < 2 * Sessions.MaxOutstanding; ticket++)
+        {
+            _client.Change(_now, ticket, "x"u8.ToArray(), Deadline);
+            Take().ToList().ForEach(sent => Answer(A, sent, Verdict.Decided));
+        }
+
+        _client.Change(_now, 9999, "urgent"u8.ToArray(), Deadline, isUrgent: true);
+
+        Assert.Equal(KnownResult.None, Sessions.None.With(Self, Session.Empty).FindResult(TakeOne().Proposal.Change, out _));
+    }
+
+    [Fact]
     public void Next_change_goes_to_the_proposer_that_decided_the_last()
     {
         Follow();

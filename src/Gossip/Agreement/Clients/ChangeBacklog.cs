@@ -1,0 +1,35 @@
+namespace Gossip.Agreement;
+
+/// <summary>The changes that a <see cref="RegisterClient"/> has not sent yet, in the order of their requests. No operation visits all of them.</summary>
+internal sealed class ChangeBacklog
+{
+    private readonly SortedDictionary<long, BackloggedChange> _changes = [];
+    private readonly SortedSet<(long Deadline, long Order)> _deadlines = [];
+    private long _lastOrder;
+
+    public int Count => _changes.Count;
+
+    public long NextDeadline => Count == 0 ? long.MaxValue : _deadlines.Min.Deadline;
+
+    public void Add(BackloggedChange change)
+    {
+        _changes.Add(++_lastOrder, change);
+        _deadlines.Add((change.Deadline, _lastOrder));
+    }
+
+    public BackloggedChange TakeOldest() => Take(_changes.Keys.First());
+
+    /// <summary>Removes the change whose deadline is <see cref="NextDeadline"/>.</summary>
+    public BackloggedChange TakeNextDue() => Take(_deadlines.Min.Order);
+
+    private BackloggedChange Take(long order)
+    {
+        var change = _changes[order];
+        _changes.Remove(order);
+        _deadlines.Remove((change.Deadline, order));
+        return change;
+    }
+}
+
+/// <summary>A change that waits until its client has room for it.</summary>
+internal sealed record BackloggedChange(long Ticket, ReadOnlyMemory<byte> Body, long RequestedAt, long Deadline);

@@ -1,0 +1,99 @@
+using Gossip.Agreement;
+using Gossip.Coordination;
+using Gossip.Simulation.Coordination;
+using Xunit;
+
+namespace Gossip.Tests.Coordination;
+
+/// <summary>A node with the shortest lease keeps its lock under load, in a simulated cluster with slow disks.</summary>
+[Slow]
+public sealed class LoadTests
+{
+    private readonly CoordinationWorld _world = new(new CoordinationSetup { Seed = 1, Users = 0, LeaseTime = TimeSpan.FromSeconds(2) });
+    private readonly CoordinationNode _holder;
+
+    public LoadTests()
+    {
+        _world.Start();
+        Assert.True(_world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(node => !node.Engine.Lineage.IsNone)));
+        _holder = _world.Nodes[^1];
+        Request("leader");
+        Assert.True(_world.Run(TimeSpan.FromSeconds(5), () => _holder.Updates.Count > 0));
+    }
+
+    [Theory]
+    [InlineData(2000, 0)]
+    [InlineData(100, CoordinationLimits.MaxValueBytes)]
+    public void Own_writes_wait_and_cost_no_lock(int count, int size)
+    {
+        _world.SlowFlush = TimeSpan.FromMilliseconds(200);
+        var done = 0;
+        for (var i = 0; i < count; i++)
+        {
+            _holder.Write(Write(size), TimeSpan.FromMinutes(1), result => done += result?.Outcome == CoordinationOutcome.Done ? 1 : 0);
+        }
+
+        Assert.True(_world.Run(TimeSpan.FromMinutes(1), () => done == count));
+        AssertLockIsKept();
+    }
+
+    [Fact]
+    public void Release_of_many_locks_costs_no_other_lock()
+    {
+        var requests = Enumerable.Range(0, 1500).Select(i => Request($"{i}")).ToList();
+        Assert.True(_world.Run(TimeSpan.FromSeconds(10), () => _holder.Updates.Count > requests.Count));
+        _world.SlowFlush = TimeSpan.FromMilliseconds(200);
+
+        requests.ForEach(request => _holder.Use((agent, now) => agent.Release(now, request)));
+
+        Assert.True(_world.Run(TimeSpan.FromSeconds(30), () => _holder.Agent.ClaimCount == 1));
+        AssertLockIsKept();
+    }
+
+    /// <summary>Nodes of older versions send all their writes at once. These fill the coordinator's queue, by number or by size.</summary>
+    [Theory]
+    [InlineData(70_000, 0)]
+    [InlineData(600, CoordinationLimits.MaxValueBytes)]
+    public void Full_queue_of_the_coordinator_costs_no_lock(int count, int size)
+    {
+        for (var step = 1; step <= 4; step++)
+        {
+            _world.SlowFlush = TimeSpan.FromMilliseconds(50 * step); // gradually, because a takeover would empty the queue
+            _world.Run(TimeSpan.FromSeconds(10));
+        }
+
+        var coordinator = _world.Nodes.Single(node => node.Engine.IsLeading);
+        Flood(count, OperationFormat.Encode(Write(size)));
+        Flood(3000, OperationFormat.Encode(Write(0))); // takes the last bytes
+
+        AssertLockIsKept();
+        Assert.True(coordinator.Engine.Proposer.WaitingCount > 0);
+
+        void Flood(int changes, byte[] body)
+        {
+            for (var i = 0; i < changes; i++)
+            {
+                var id = new ChangeId(new NodeInstance(new NodeId(new UInt128((ulong)changes, (ulong)i % 100)), 1), (ulong)(i / 100) + 1);
+                var proposal = new Proposal(new Change(id, id.Sequence, body), TimeSpan.FromMinutes(1), TakeOver: false, Position.None);
+                coordinator.Engine.OnProposal(coordinator.Clock.Now.Ticks, proposal);
+            }
+
+            coordinator.Use(static (_, _) => { }); // sends the engine's output
+        }
+    }
+
+    private static WriteStore Write(int size) => new([], [new SetEntry("key", PayloadKind.Bytes, new byte[size])]);
+
+    private long Request(string name)
+    {
+        var request = 0L;
+        _holder.Use((agent, now) => request = agent.Request(now, name, LockTerms.Exclusive, waits: true, long.MaxValue));
+        return request;
+    }
+
+    private void AssertLockIsKept()
+    {
+        _world.Run(TimeSpan.FromSeconds(3));
+        Assert.DoesNotContain(_holder.Updates, static update => update.News.Kind != LockUpdateKind.Granted);
+    }
+}
