@@ -50,6 +50,12 @@ internal sealed partial record CoordinationState : IRegisterState
     /// <summary>The lease duration that this node uses. It is local, and not part of the value that the voters agree on.</summary>
     public TimeSpan LocalLeaseTime { get; init; } = CoordinationLimits.DefaultLeaseTime;
 
+    /// <summary>
+    /// The register from which a watch read this state. It is local too. Versions of different registers cannot be compared, because the later one may have
+    /// started from a clock that was set back.
+    /// </summary>
+    public Guid Register { get; init; }
+
     public long Height => Version;
 
     /// <summary>The size in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it, excluding the store's change log.</summary>

@@ -21,12 +21,16 @@ internal sealed class TableVersionFeed
                 return;
             }
 
-            Latest = number;
-            if (!_completed)
-            {
-                _next.TrySetResult();
-                _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            }
+            Set(number);
+        }
+    }
+
+    /// <summary>Forgets the highest known number, and wakes the readers. Call it when the numbers begin anew.</summary>
+    public void Reset()
+    {
+        lock (_gate)
+        {
+            Set(-1);
         }
     }
 
@@ -61,6 +65,16 @@ internal sealed class TableVersionFeed
         {
             _completed = true;
             _next.TrySetResult();
+        }
+    }
+
+    private void Set(long number)
+    {
+        Latest = number;
+        if (!_completed)
+        {
+            _next.TrySetResult();
+            _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 }

@@ -43,6 +43,12 @@ internal static class CoordinationRun
                 Settle(world);
             }
 
+            if (setup.LosesAllData)
+            {
+                LoseAllData(world);
+                Settle(world);
+            }
+
             world.Locks.CheckWrites();
         }
         catch (ViolationException e)
@@ -51,6 +57,20 @@ internal static class CoordinationRun
         }
 
         return new CoordinationResultOfSeed(setup.Seed, world.Locks.Grants, world.Locks.Losses, world.Events, violation);
+    }
+
+    /// <summary>All nodes come back without their stores, and with the right time. They create a register that knows nothing of the earlier ones.</summary>
+    private static void LoseAllData(CoordinationWorld world)
+    {
+        var latest = world.Nodes.Max(static node => node.Clock.Now.WallMicros);
+        foreach (var node in world.Nodes)
+        {
+            node.Kill();
+            node.LoseStore();
+            node.Clock.Set(TimeSpan.FromMicroseconds((long)(latest - node.Clock.Now.WallMicros)));
+        }
+
+        world.Start();
     }
 
     /// <summary>A majority of the voters and all bootstrap nodes but one come back without their stores. The node that is left may hold locks.</summary>

@@ -57,6 +57,18 @@ public sealed class CoordinationHostingTests
             (await voter.Coordination.ReadAsync(Token)).Locks.Leases.Values.Select(static lease => lease.Duration).Order().SequenceEqual(times));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Leases_read_the_boot_clock_unless_the_user_gives_a_clock(bool isSystemClock)
+    {
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAsync(cluster.Options(static options => options.Table = new TableOptions()), isSystemClock ? null : new OwnClock(), Token);
+        await CoordinationNodes.LockAsync(node);
+
+        Assert.Equal(isSystemClock, node.Runtime.Coordination!.Host!.Agreement.Clock.Now.BootTicks > 0);
+    }
+
     [Fact]
     public async Task Register_outlives_the_clearing_of_the_table()
     {
@@ -162,4 +174,6 @@ public sealed class CoordinationHostingTests
             Assert.True(await states.MoveNextAsync());
         }
     }
+
+    private sealed class OwnClock : TimeProvider;
 }

@@ -17,6 +17,14 @@ public sealed class LockWorldTests
         Assert.True(runs.Sum(run => run.Losses) > runs.Count, $"only {runs.Sum(run => run.Losses)} losses");
     }
 
+    [Fact]
+    public void Tokens_rise_when_all_data_is_lost_after_a_succession()
+    {
+        var setup = new CoordinationSetup { Seed = 1, Nodes = 3, Users = 1, Chaos = TimeSpan.FromTicks(1), LosesMajority = true, LosesAllData = true };
+
+        Assert.Null(CoordinationRun.Play(setup).Violation);
+    }
+
     /// <summary>Each planted bug fails at a known seed, and the same seed passes without it.</summary>
     [Theory]
     [Long(IsPatient = true)]

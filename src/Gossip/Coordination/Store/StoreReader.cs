@@ -12,7 +12,8 @@ internal sealed class StoreReader(string prefix, long position)
     /// <summary>Returns the unseen changes up to the given state, each with the position from which a watch can resume after it.</summary>
     public IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(CoordinationState state)
     {
-        var changes = (_position == 0 || _position > state.Version ? null : state.ChangesSince(_position))?.Where(change =>
+        var isOtherRegister = _last is not null && _last.Register != state.Register;
+        var changes = (_position == 0 || _position > state.Version || isOtherRegister ? null : state.ChangesSince(_position))?.Where(change =>
             change.Key.StartsWith(prefix, StringComparison.Ordinal));
         _hasGap |= changes is null && _position > 0;
         StoredChange? previous = null;

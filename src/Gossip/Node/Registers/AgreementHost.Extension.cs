@@ -44,8 +44,8 @@ internal sealed partial class AgreementHost
 /// <summary>Additional logic for a register, such as lock handling, that runs on the same pump as the register's engine.</summary>
 internal interface IRegisterExtension
 {
-    /// <summary>Called after the engine handled a batch.</summary>
-    void OnBatch();
+    /// <summary>Called after the engine handled a batch, with the register that the node then uses.</summary>
+    void OnBatch(Lineage register);
 
     /// <summary>Whether to accept this change when another node requests it.</summary>
     bool AcceptsChange(ReadOnlySpan<byte> change);

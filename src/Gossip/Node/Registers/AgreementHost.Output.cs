@@ -22,7 +22,7 @@ internal sealed partial class AgreementHost
         }
 
         _publisher.SetNotice(_engine.Notice, _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height ?? -1 : -1);
-        _extension?.OnBatch();
+        _extension?.OnBatch(_engine.Lineage);
         if (_engine.MayStop)
         {
             _mayStop?.TrySetResult();

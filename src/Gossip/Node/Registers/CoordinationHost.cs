@@ -21,6 +21,9 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     private readonly TimeSpan _operationTimeout;
     private readonly Task _cleanupTask;
 
+    /// <summary>The incarnation of the register that this node uses, boxed so that watches can read it atomically.</summary>
+    private volatile StrongBox<Guid> _register = new(Guid.Empty);
+
     public CoordinationHost(RegisterHosting hosting, AgreementSetup setup, IAcceptorStore store, TimeSpan leaseTime)
     {
         (_time, _operationTimeout, LeaseTime) = (hosting.Time, hosting.Options.Table!.OperationTimeout, leaseTime);
@@ -56,29 +59,33 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         return result;
     }
 
-    /// <summary>Enumerates the states of the lock store until the node stops. The watch survives the loss of a majority and a change of coordinator.</summary>
+    /// <summary>
+    /// Enumerates the states of the lock store until the node stops. The watch survives the loss of a majority, a change of coordinator, and the replacement of
+    /// the register.
+    /// </summary>
     public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         _locks.UpdateWatchCount(isStarting: true);
         try
         {
-            var seen = -1L;
+            CoordinationState? seen = null;
 
             // Stop as soon as the register's processing loop has ended, because reads then fail immediately. If many watches kept retrying, they would
             // occupy all threads, and leave none for CleanUpWhenEndedAsync to complete _versions.
             while (!Agreement.Ended.IsCompleted && _versions.Read(out var latest, out var next))
             {
-                if (seen >= 0 && latest <= seen)
+                var isSameRegister = seen?.Register == _register.Value;
+                if (isSameRegister && latest <= seen!.Version)
                 {
                     await next.WaitAsync(cancellationToken).ConfigureAwait(false);
                 }
-                else if (await TryReadAsync(seen < 0 ? long.MaxValue : latest, cancellationToken).ConfigureAwait(false) is { } state)
+                else if (await TryReadAsync(isSameRegister ? latest : long.MaxValue, cancellationToken).ConfigureAwait(false) is { } state)
                 {
                     ObserveVersion(state.Version);
                     _versions.LowerIfUnchanged(latest, state.Version);
-                    if (state.Version > seen)
+                    if (state.Register != seen?.Register || state.Version > seen.Version)
                     {
-                        seen = state.Version;
+                        seen = state;
                         yield return state;
                     }
                 }
@@ -109,8 +116,14 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         _locks.Reopen();
     }
 
-    void IRegisterExtension.OnBatch()
+    void IRegisterExtension.OnBatch(Lineage register)
     {
+        if (register.Incarnation != _register.Value)
+        {
+            _register = new StrongBox<Guid>(register.Incarnation);
+            _versions.Reset();
+        }
+
         foreach (var (to, coordinationEvent) in _leaseTimers.Events)
         {
             Agreement.SendEvent(to, coordinationEvent.Encode());
@@ -153,19 +166,21 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// </summary>
     private async ValueTask<CoordinationState?> TryReadAsync(long version, CancellationToken cancellationToken)
     {
-        if (Agreement.Known?.State is CoordinationState known && known.Version >= version)
+        if (Agreement.Known is { } known && known.State.Height >= version && known.Lineage.Incarnation == _register.Value)
         {
-            return known;
+            return StateOf(known);
         }
 
         try
         {
-            return await ReadAsync(cancellationToken).ConfigureAwait(false);
+            return StateOf(await Agreement.ReadAsync(_operationTimeout, cancellationToken).ConfigureAwait(false));
         }
         catch (Exception e) when (e is CoordinationUnavailableException or GossipStateException)
         {
             return null;
         }
+
+        static CoordinationState StateOf(RegisterValue value) => (CoordinationState)value.State with { Register = value.Lineage.Incarnation };
     }
 
     /// <summary>Marks all locks as lost once the register's processing loop has ended, because nothing renews the lease after that.</summary>

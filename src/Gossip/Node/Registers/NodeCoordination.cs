@@ -24,7 +24,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>The pause between two searches for the register.</summary>
     private static readonly TimeSpan SearchPause = TimeSpan.FromSeconds(5);
 
-    /// <summary>The pause after which a lock request without a timeout tries again to create the register.</summary>
+    /// <summary>The pause between two attempts to create the register.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly RegisterHosting _hosting;
@@ -75,6 +75,10 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         if (Host is { } host)
         {
             host.Agreement.OnViewChanged();
+            if (_hosting.Options.Client && IsUnknownToMembers(view) && Interlocked.Exchange(ref _isSearching, 1) == 0)
+            {
+                _search = Scheduler.For(_hosting.Time).Start(() => ReviveAsync(host));
+            }
         }
         else if (view.Members.Any(static member => member.SystemFacts.ContainsKey(RegisterRole.Coordination.Facts.Notice)))
         {
@@ -197,6 +201,38 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         }
 
         await Scheduler.For(_hosting.Time).DelayAsync(SearchPause, _hosting.Stopped).ConfigureAwait(false);
+        Volatile.Write(ref _isSearching, 0);
+    }
+
+    private static bool IsUnknownToMembers(ClusterView view) =>
+        view.Members.Where(static member => member is { IsLocal: false, IsPresent: true }).ToList() is { Count: > 0 } members
+        && !members.Exists(static member => member.SystemFacts.ContainsKey(RegisterRole.Coordination.Facts.Notice));
+
+    /// <summary>
+    /// Creates the register anew for a client that has outlived it, which happens when all members restart without data. Members do not create the register
+    /// until they use it themselves. The client switches to the new register once its voters announce it.
+    /// </summary>
+    private async Task ReviveAsync(CoordinationHost host)
+    {
+        do
+        {
+            try
+            {
+                var origin = await FindOriginAsync(createIfMissing: true, _hosting.Stopped).ConfigureAwait(false);
+                foreach (var voter in origin!.Configuration.Acceptors.Select(voter => _hosting.Views.Current.Find(voter.Node)).OfType<ClusterMember>())
+                {
+                    host.Agreement.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
+                }
+            }
+            catch (GossipException e)
+            {
+                AgreementLog.CoordinationNotOpened(_hosting.Logger, e);
+            }
+
+            await Scheduler.For(_hosting.Time).DelayAsync(RetryPause, _hosting.Stopped).ConfigureAwait(false);
+        }
+        while (IsUnknownToMembers(_hosting.Views.Current));
+
         Volatile.Write(ref _isSearching, 0);
     }
 
