@@ -8,16 +8,14 @@ namespace Gossip.Bench.Locks;
 /// <summary>Locks and watches of etcd. Each client has a lease of its own, and each watch is a stream of the JSON gateway.</summary>
 internal sealed class EtcdLockSide(EtcdClient client, Func<int, int> portOf) : ILockSide
 {
-    private const int LeaseSeconds = 10; // as in this library
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     public async Task<ILockUser> LockUserAsync(int number, CancellationToken cancellationToken) =>
         new User(client, portOf(number), await GrantAsync(portOf(number), 60, cancellationToken));
 
-    public async Task CrashHolderAsync(string name, CancellationToken cancellationToken)
+    public async Task CrashHolderAsync(string name, int leaseSeconds, CancellationToken cancellationToken)
     {
-        var holder = new User(client, portOf(0), await GrantAsync(portOf(0), LeaseSeconds, cancellationToken));
+        var holder = new User(client, portOf(0), await GrantAsync(portOf(0), leaseSeconds, cancellationToken));
         await holder.AcquireAsync(name, cancellationToken); // nothing renews the lease
     }
 

@@ -7,9 +7,9 @@ internal sealed class GossipLockSide(GossipTable cluster) : ILockSide
 {
     public async Task<ILockUser> LockUserAsync(int number, CancellationToken cancellationToken) => new User(await cluster.ObserveAsync(cancellationToken));
 
-    public async Task CrashHolderAsync(string name, CancellationToken cancellationToken)
+    public async Task CrashHolderAsync(string name, int leaseSeconds, CancellationToken cancellationToken)
     {
-        await using var holder = cluster.StartObserver();
+        await using var holder = cluster.StartObserver(leaseSeconds);
         await holder.WhenReadyAsync(cancellationToken);
         await holder.LockAsync(name, cancellationToken);
         holder.Kill();

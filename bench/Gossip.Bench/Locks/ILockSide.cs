@@ -6,8 +6,8 @@ internal interface ILockSide
     /// <summary>Starts a client with a lease of its own.</summary>
     Task<ILockUser> LockUserAsync(int number, CancellationToken cancellationToken);
 
-    /// <summary>Lets a process take a lock and crash. Returns when it has crashed.</summary>
-    Task CrashHolderAsync(string name, CancellationToken cancellationToken);
+    /// <summary>Lets a process take a lock with a lease of this many seconds, and crash. Returns when it has crashed.</summary>
+    Task CrashHolderAsync(string name, int leaseSeconds, CancellationToken cancellationToken);
 
     /// <summary>Watches one key many times, and calls back for each value that a watch sees.</summary>
     Task<IAsyncDisposable> WatchAsync(string key, int watches, Action<string> onValue, CancellationToken cancellationToken);

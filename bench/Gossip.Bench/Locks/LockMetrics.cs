@@ -2,7 +2,7 @@ using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Locks;
 
-/// <summary>The metrics of locks and watches. The size is the number of clients, or of watches.</summary>
+/// <summary>The metrics of locks and watches. The size is the number of clients, of watches, or of seconds of the lease.</summary>
 internal static class LockMetrics
 {
     private const double TwiceAsFast = 0.5;

@@ -33,14 +33,14 @@ internal static class LockSpeed
         results.Add(LockMetrics.TurnWorst, clients, name, all.Worst);
     }
 
-    public static async Task MeasureTakeoverAsync(ILockSide side, Side name, int run, ResultSet results, CancellationToken cancellationToken)
+    public static async Task MeasureTakeoverAsync(ILockSide side, Side name, int leaseSeconds, ResultSet results, CancellationToken cancellationToken)
     {
-        var key = $"crash-{run}";
+        var key = $"crash-{leaseSeconds}";
         await using var user = await side.LockUserAsync(0, cancellationToken);
-        await side.CrashHolderAsync(key, cancellationToken);
+        await side.CrashHolderAsync(key, leaseSeconds, cancellationToken);
         var start = Stopwatch.GetTimestamp();
         await using var taken = await user.AcquireAsync(key, cancellationToken).WaitAsync(Patience, cancellationToken);
-        results.Add(LockMetrics.Takeover, 2, name, Stopwatch.GetElapsedTime(start).TotalSeconds);
+        results.Add(LockMetrics.Takeover, leaseSeconds, name, Stopwatch.GetElapsedTime(start).TotalSeconds);
     }
 
     public static async Task MeasureWatchesAsync(ILockSide side, Side name, int watches, ResultSet results, CancellationToken cancellationToken)

@@ -116,7 +116,7 @@ internal sealed class GossipTable(string directory) : ITableSide
     }
 
     /// <summary>Starts a process that uses the table and does not vote.</summary>
-    public AgentProcess StartObserver() => new(Arguments(Keepers));
+    public AgentProcess StartObserver(int leaseSeconds) => new(Arguments(Keepers) with { LeaseSeconds = leaseSeconds });
 
     private TableAgentArguments Arguments(int number) => new(number, _cluster, Path.Combine(directory, $"ours-{number}"), _addresses);
 

@@ -8,12 +8,16 @@ internal sealed record TableAgentArguments(int Number, string Cluster, string Di
 {
     public const string Verb = "table-agent";
 
-    public string[] ToArray() => [Verb, $"{Number}", Cluster, Directory, .. Addresses];
+    public int LeaseSeconds { get; init; } = 10;
 
-    public static TableAgentArguments Parse(string[] text) => new(int.Parse(text[1], CultureInfo.InvariantCulture), text[2], text[3], text[4..]);
+    public string[] ToArray() => [Verb, $"{Number}", Cluster, Directory, $"{LeaseSeconds}", .. Addresses];
+
+    public static TableAgentArguments Parse(string[] text) =>
+        new(int.Parse(text[1], CultureInfo.InvariantCulture), text[2], text[3], text[5..]) { LeaseSeconds = int.Parse(text[4], CultureInfo.InvariantCulture) };
 
     public GossipOptions Options(string? address, TableOptions table)
     {
+        table.LeaseTime = TimeSpan.FromSeconds(LeaseSeconds);
         var options = new GossipOptions { ClusterName = Cluster, BindAddress = address ?? "127.0.0.1:0", Table = table };
         foreach (var seed in Addresses)
         {

@@ -21,6 +21,7 @@ internal sealed class TableCampaign(TableCommandLine command, TextWriter log)
 
     private static readonly int[] Contenders = [10, 50];
     private static readonly int[] LockUsers = [1, 50];
+    private static readonly int[] LeaseSeconds = [2, 10];
     private static readonly int[] Starters = [30, 100];
 
     private readonly ResultSet _results = new();
@@ -103,9 +104,9 @@ internal sealed class TableCampaign(TableCommandLine command, TextWriter log)
                 await LockSpeed.MeasureTurnsAsync(side.Locks, side.Side, clients, _results, cancellationToken);
             }
 
-            if (command.Only.Contains(Takeover))
+            foreach (var seconds in command.Only.Contains(Takeover) ? LeaseSeconds : [])
             {
-                await LockSpeed.MeasureTakeoverAsync(side.Locks, side.Side, run, _results, cancellationToken);
+                await LockSpeed.MeasureTakeoverAsync(side.Locks, side.Side, seconds, _results, cancellationToken);
             }
 
             if (command.Only.Contains(Watches))
