@@ -119,6 +119,18 @@ public sealed class ScalingTests
     }
 
     [Fact]
+    public void Table_without_data_directories_is_lost_when_all_nodes_stop()
+    {
+        Start(isDurable: false, 0, 1, 2);
+        Assert.True(_cluster.Insert(0, "a"));
+        Leave(2, 1, 0);
+
+        Start(isDurable: false, 0, 1, 2);
+
+        Assert.Equal("", _cluster.Keys(0));
+    }
+
+    [Fact]
     public void Nonvoters_that_start_first_create_no_second_table()
     {
         Start(isDurable: true, 0, 1, 2);

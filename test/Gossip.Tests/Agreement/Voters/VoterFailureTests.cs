@@ -194,6 +194,23 @@ public sealed class VoterFailureTests
     }
 
     [Fact]
+    public void Removal_without_a_replacement_turns_five_voters_into_three()
+    {
+        Start(9, isDurable: true);
+        for (var node = 4; node < 9; node++)
+        {
+            _cluster.Stop(node);
+        }
+
+        _cluster.Run(Outage);
+        Assert.Equal([0, 1, 2, 3, 4], Voters());
+
+        Remove(4, caller: 1);
+
+        Assert.Equal([0, 1, 2], Voters());
+    }
+
+    [Fact]
     public void Removal_reaches_a_coordinator_that_is_not_a_voter()
     {
         Start(4, isDurable: true);
