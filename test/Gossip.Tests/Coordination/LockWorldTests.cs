@@ -30,8 +30,8 @@ public sealed class LockWorldTests
     [Long(IsPatient = true)]
     [InlineData(nameof(RenewalWithoutRound), 2, LockHistory.Exclusion)]
     [InlineData(nameof(CountFromAnswer), 109, LockHistory.Exclusion)]
-    [InlineData(nameof(OldCounts), 2, LockHistory.Exclusion)]
-    [InlineData(nameof(NoPause), 4, LockHistory.Exclusion)]
+    [InlineData(nameof(OldCounts), 49, LockHistory.Exclusion)]
+    [InlineData(nameof(NoPause), 32, LockHistory.Exclusion)]
     [InlineData(nameof(EqualToken), 35, LockHistory.Tokens)]
     [InlineData(nameof(SingleRelease), 3, CoordinationRun.Progress)]
     public void Planted_bug_is_seen(string plant, int seed, string rule)
