@@ -28,13 +28,13 @@ public sealed class OverlayTests
     public async Task Cancelled_accept_closes_the_stream()
     {
         var overlay = new Overlay();
-        await using var node = await overlay.StartAsync(WebNode.NewCluster(), "ana", null);
+        await using var node = await overlay.StartAsync(WebNode.NewCluster(), "ana", null, new NoTimeouts()); // a silent connection would time out
         var (near, far) = Overlay.Pair();
         using var giveUp = new CancellationTokenSource();
         var accepted = node.AcceptAsync(far, null, giveUp.Token);
         await Awaiting.UntilAsync(() => node.Runtime.Sockets.Counters.ConnectionsAccepted.Value == 1);
         await giveUp.CancelAsync();
-        Assert.True(await accepted.WaitAsync(TimeSpan.FromSeconds(4), Cancel)); // a silent connection ends later by itself
+        Assert.True(await accepted.InTime());
         Assert.Equal(0, await near.ReadAsync(new byte[1], Cancel).AsTask().InTime());
     }
 
@@ -74,16 +74,16 @@ public sealed class OverlayTests
             return (new Duplex(back.Reader.AsStream(), there.Writer.AsStream()), new Duplex(there.Reader.AsStream(), back.Writer.AsStream()));
         }
 
-        public async Task<GossipNode> StartAsync(string cluster, string name, string? seed)
+        public async Task<GossipNode> StartAsync(string cluster, string name, string? seed, TimeProvider? time = null)
         {
-            var options = new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, WebOnly = true, AllowPlaintext = true, Dialer = this };
+            var options = new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence, WebOnly = true, AllowPlaintext = true, Dialer = this };
             options.Web.Address = $"ws://{name}/";
             if (seed is not null)
             {
                 options.Seeds.Add($"ws://{seed}/");
             }
 
-            var node = GossipNode.Create(options);
+            var node = GossipNode.Create(options, timeProvider: time);
             WebNode.Answer(node);
             _nodes[name] = node;
             await node.StartAsync(Cancel);
@@ -158,5 +158,11 @@ public sealed class OverlayTests
 
             base.Dispose(disposing);
         }
+    }
+
+    /// <summary>A clock by which no time passes.</summary>
+    private sealed class NoTimeouts : TimeProvider
+    {
+        public override long GetTimestamp() => 1;
     }
 }

@@ -48,7 +48,7 @@ internal sealed class WebNode : IAsyncDisposable
         builder.Services.AddGossip(options =>
         {
             options.ClusterName = cluster;
-            options.Profile = GossipProfile.Local;
+            (options.Profile, options.SilenceTimeout) = (GossipProfile.Local, Awaiting.Silence);
             options.WebOnly = true;
             options.Web.Address = url;
             options.Web.Token = Token;

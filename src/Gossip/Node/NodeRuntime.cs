@@ -260,7 +260,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         Self = Identity.Instance,
         Endpoint = Identity.Endpoint,
         ClusterHash = Identity.ClusterHash,
-        Timing = ProtocolTiming.For(_options.Profile),
+        Timing = ProtocolTiming.For(_options.Profile).WithSilenceTimeout(_options.SilenceTimeout),
         RandomSeed = _random.NextUInt64(),
         Traits = _options switch
         {

@@ -11,7 +11,7 @@ internal sealed partial class TableClient
     public async Task<ReadOnlyMemory<byte>?> ReadHiddenRowAsync(CancellationToken cancellationToken)
     {
         ThrowIfStopped();
-        return FindHiddenRow(await _register.ReadAsync(_timeout, cancellationToken).ConfigureAwait(false))?.Value;
+        return FindHiddenRow(await _register.ReadAsync(Timeout, cancellationToken).ConfigureAwait(false))?.Value;
     }
 
     /// <summary>Adds the hidden row, unless there is one.</summary>

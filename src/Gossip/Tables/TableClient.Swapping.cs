@@ -26,5 +26,5 @@ internal sealed partial class TableClient
     private async ValueTask<TableSnapshot> GetNewerSnapshotAsync(TableVersion seen, CancellationToken cancellationToken) =>
         _register.Known is { State: TableState table } known && table.Version.Stamp > seen.Stamp
             ? _snapshots.GetSnapshot(known, _facts.View)
-            : await ReadAsync(_timeout, cancellationToken).ConfigureAwait(false);
+            : await ReadAsync(Timeout, cancellationToken).ConfigureAwait(false);
 }

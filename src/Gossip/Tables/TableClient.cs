@@ -15,7 +15,6 @@ internal sealed partial class TableClient : ITableClient
     private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(1);
     private readonly IRegister _register;
     private readonly ISystemFacts _facts;
-    private readonly TimeSpan _timeout;
     private readonly TableVersionFloor _floor;
     private readonly TimeProvider _time;
     private readonly CancellationToken _stopped;
@@ -32,19 +31,22 @@ internal sealed partial class TableClient : ITableClient
     public TableClient(IRegister register, ISystemFacts facts, TableOptions options, TimeProvider time, CancellationToken stopped)
     {
         (_register, _facts, _time, _stopped) = (register, facts, time, stopped);
-        (_timeout, _floor) = (options.OperationTimeout, options.VersionFloor);
+        (Timeout, _floor) = (options.OperationTimeout, options.VersionFloor);
         _heartbeats = new HeartbeatPublisher(facts);
         stopped.UnsafeRegister(static feed => ((TableVersionFeed)feed!).Complete(), _versions);
     }
 
+    /// <summary>The timeout of each call. Tests shorten it for the calls that must time out.</summary>
+    public TimeSpan Timeout { get; set; }
+
     private int Floor => _floor == TableVersionFloor.Clock ? ClockFloor.At(_time.GetUtcNow()) : 0;
 
-    public Task<TableSnapshot> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(_timeout, cancellationToken);
+    public Task<TableSnapshot> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(Timeout, cancellationToken);
 
     public async Task<TableSnapshot> ReadRowAsync(string key, CancellationToken cancellationToken)
     {
         TableChecks.ValidateKey(key);
-        return (await ReadAsync(_timeout, cancellationToken).ConfigureAwait(false)).FilterByKey(key);
+        return (await ReadAsync(Timeout, cancellationToken).ConfigureAwait(false)).FilterByKey(key);
     }
 
     public async Task<bool> InsertRowAsync(string key, ReadOnlyMemory<byte> value, TableVersion version, bool isTerminal, CancellationToken cancellationToken)
@@ -153,7 +155,7 @@ internal sealed partial class TableClient : ITableClient
     public async Task<IAsyncDisposable> TakeTurnAsync(CancellationToken cancellationToken)
     {
         ThrowIfStopped();
-        return await _register.TakeTurnAsync(_timeout, cancellationToken).ConfigureAwait(false);
+        return await _register.TakeTurnAsync(Timeout, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<TableSnapshot> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken)
@@ -174,7 +176,7 @@ internal sealed partial class TableClient : ITableClient
     /// </summary>
     private async Task<bool> ReportConflictAsync(CancellationToken cancellationToken)
     {
-        _ = await ReadAsync(_timeout, cancellationToken).ConfigureAwait(false);
+        _ = await ReadAsync(Timeout, cancellationToken).ConfigureAwait(false);
         return false;
     }
 
@@ -196,7 +198,7 @@ internal sealed partial class TableClient : ITableClient
         try
         {
             // A long wait in the write queue can use up the timeout. Send the request anyway: if it times out, its error names the members that do not answer.
-            var remaining = _timeout - _time.GetElapsedTime(start);
+            var remaining = Timeout - _time.GetElapsedTime(start);
             result = await ChangeAsync(change, body, remaining > MinTimeout ? remaining : MinTimeout, cancellationToken).ConfigureAwait(false);
             currentStamp = result.Version.Stamp;
         }
@@ -227,12 +229,12 @@ internal sealed partial class TableClient : ITableClient
     {
         try
         {
-            return await _writes.EnterAsync(stamp, _timeout, _time, cancellationToken).ConfigureAwait(false);
+            return await _writes.EnterAsync(stamp, Timeout, _time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
             throw new TableUnavailableException(
-                $"The table was not available within {_timeout}: this write was queued behind this node's earlier writes for the same table version, "
+                $"The table was not available within {Timeout}: this write was queued behind this node's earlier writes for the same table version, "
                 + "which are still unanswered. The errors of those writes name the members that do not answer.", mayHaveHappened: false);
         }
     }
@@ -268,11 +270,11 @@ internal sealed partial class TableClient : ITableClient
 
     private TimeSpan GetRemainingTime(long start)
     {
-        var remaining = _timeout - _time.GetElapsedTime(start);
+        var remaining = Timeout - _time.GetElapsedTime(start);
         return remaining > TimeSpan.Zero
             ? remaining
             : throw new TableUnavailableException(
-                $"The call did not finish within {_timeout}, because other changes came first each time. Call it again later.", mayHaveHappened: false);
+                $"The call did not finish within {Timeout}, because other changes came first each time. Call it again later.", mayHaveHappened: false);
     }
 
     private void ThrowIfStopped()

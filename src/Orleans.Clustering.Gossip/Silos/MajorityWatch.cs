@@ -35,6 +35,20 @@ internal sealed partial class MajorityWatch(
         return TimeSpan.FromSeconds(Math.Min(earliestDeathSeconds, TimeSpan.SecondsPerDay)) - LogFlushTime;
     }
 
+    /// <summary>Completes within the limit after the majority is lost. The given function checks for a majority, within a timeout.</summary>
+    public static async Task WaitForLossAsync(TimeSpan limit, Func<TimeSpan, Task<bool>> hasMajority, TimeProvider time, CancellationToken stopping)
+    {
+        // The limit must cover one period for each failed read, plus one more. The majority can be lost just after a successful read, and a full period then
+        // passes before the next read starts.
+        var period = limit / (MaxConsecutiveFailures + 1);
+        for (var failures = 0; failures < MaxConsecutiveFailures;)
+        {
+            var next = Task.Delay(period, time, stopping);
+            failures = await hasMajority(period).ConfigureAwait(false) ? 0 : failures + 1;
+            await next.ConfigureAwait(false);
+        }
+    }
+
     protected override async Task RunAsync()
     {
         if (options.Value.StopWithoutMajorityAfter is not { } limit)
@@ -42,16 +56,7 @@ internal sealed partial class MajorityWatch(
             return;
         }
 
-        // The limit must cover one period for each failed read, plus one more. The majority can be lost just after a successful read, and a full period then
-        // passes before the next read starts.
-        var period = limit / (MaxConsecutiveFailures + 1);
-        for (var failures = 0; failures < MaxConsecutiveFailures;)
-        {
-            var next = Task.Delay(period, TimeProvider.System, Stopping);
-            failures = await silo.HasMajorityAsync(period, Stopping).ConfigureAwait(false) ? 0 : failures + 1;
-            await next.ConfigureAwait(false);
-        }
-
+        await WaitForLossAsync(limit, timeout => silo.HasMajorityAsync(timeout, Stopping), TimeProvider.System, Stopping).ConfigureAwait(false);
         LogLost(limit);
         var fatalErrorHandler = (IFatalErrorHandler)services.GetService(typeof(IFatalErrorHandler))!;
         fatalErrorHandler.OnFatalException(this, $"This silo could not reach a majority of the voters for {limit}.", null);

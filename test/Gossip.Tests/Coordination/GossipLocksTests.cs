@@ -216,7 +216,7 @@ public sealed class GossipLocksTests
 
         public async Task BeganAsync(int count)
         {
-            Assert.True(await _began.WaitAsync(TimeSpan.FromSeconds(10), Token));
+            await _began.WaitAsync(Token).InTime();
             Assert.Equal(count, Count);
         }
 

@@ -78,6 +78,7 @@ public sealed class DescriptorExhaustionTests
             await Awaiting.UntilAsync(() => b.View.Find(a.Id)!.Tags.Count == count);
         }
 
+        await Task.WhenAll(a.ProbesAsync(b), b.ProbesAsync(a));
         Assert.Equal(MemberState.Alive, a.View.Find(b.Id)!.State);
         Assert.Equal(MemberState.Alive, b.View.Find(a.Id)!.State);
         while (held.TryPop(out var handle))

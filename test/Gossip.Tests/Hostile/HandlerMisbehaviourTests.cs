@@ -68,6 +68,7 @@ public sealed class HandlerMisbehaviourTests
             }
 
             await Awaiting.UntilAsync(() => Volatile.Read(ref called) > 0);
+            await other.ProbesAsync(node);
             for (var i = 0; i < Tags; i++)
             {
                 var count = i + 1;

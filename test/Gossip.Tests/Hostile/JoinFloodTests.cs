@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Gossip.Engine;
 using Gossip.Primitives;
@@ -12,16 +11,19 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests thousands of joins at once. The member table stays within its limit and keeps its members.</summary>
-public sealed class JoinFloodTests
+public sealed class JoinFloodTests : IDisposable
 {
     private const int Flood = 5000;
     private const int MaxMembers = 16;
     private const int MaxRumours = 64;
     private const int FirstStranger = 1000;
-    private const ushort DiscardPort = 9;
     private static readonly ulong AnotherCluster = PacketHeader.HashCluster("another", "");
 
+    private readonly ClosedPort _absent = new();
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _absent.Dispose();
 
     [Theory]
     [InlineData(true, false)]
@@ -55,26 +57,39 @@ public sealed class JoinFloodTests
     public async Task Members_stay_alive_while_a_peer_floods_a_node_with_joins()
     {
         await using var cluster = new LocalCluster();
-        var a = await cluster.AddAsync(options => (options.MaxMembers, options.Profile) = (MaxMembers, GossipProfile.Lan)); // a busy machine must not look like a death
-        var b = await cluster.AddAsync(static options => options.Profile = GossipProfile.Lan);
+        var a = await cluster.AddAsync(static options => options.MaxMembers = MaxMembers);
+        var b = await cluster.AddAsync();
         await cluster.FormedAsync();
         using var stranger = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await stranger.ConnectAsync(a.View.Local.Address, Cancellation);
         var answers = ReadAllAsync(stranger);
         var hash = a.Runtime.Identity.ClusterHash;
-        for (var i = 0; i < Flood; i++)
+
+        // A connection belongs to its first sender, and is closed when that member is dead. So this sender never becomes a member.
+        await stranger.SendAsync(FrameDecoderTests.Frame(Request(-1, hash)), Cancellation);
+        Task? served = null;
+        for (var i = 0; i < Flood || !served!.IsCompleted; i++)
         {
+            served = i == Flood / 2 ? ServeAsync() : served;
             byte[] both = [.. FrameDecoderTests.Frame(Request(i, hash)), .. FrameDecoderTests.Frame(Presentation(i, hash))];
             await stranger.SendAsync(both, Cancellation).AsTask().InTime();
         }
 
-        await b.AddTagAsync("well", Cancellation);
-        await Awaiting.UntilAsync(() => a.View.Find(b.Id) is { State: MemberState.Alive } member && member.HasTag("well"));
+        await served;
         stranger.Shutdown(SocketShutdown.Send);
         Assert.True(await answers.InTime() > 0);
         Assert.InRange(a.View.Members.Length, 2, MaxMembers);
         Assert.Equal(MemberState.Alive, b.View.Find(a.Id)!.State);
         Assert.Equal(GossipNodeState.Running, a.State);
+
+        // The flood lasts until both members have heard from each other.
+        async Task ServeAsync()
+        {
+            await Task.WhenAll(a.AddTagAsync("well", Cancellation), b.AddTagAsync("well", Cancellation));
+            await Awaiting.UntilAsync(() => IsWell(a, b) && IsWell(b, a));
+        }
+
+        static bool IsWell(GossipNode node, GossipNode other) => node.View.Find(other.Id) is { State: MemberState.Alive } member && member.HasTag("well");
     }
 
     private static async Task<long> ReadAllAsync(Socket socket)
@@ -89,20 +104,18 @@ public sealed class JoinFloodTests
         return total;
     }
 
-    private static MemberStatement Says(int number) => new()
+    private MemberStatement Says(int number) => new()
     {
         Subject = new NodeInstance(new NodeId((UInt128)(FirstStranger + number)), 1),
         State = MemberState.Alive,
-
-        // No node listens there.
-        Endpoint = NodeEndpoint.From(IPAddress.Loopback, DiscardPort),
+        Endpoint = NodeEndpoint.From(_absent.Endpoint),
     };
 
-    private static byte[] Request(int number, ulong cluster) => TestPacket.Of(
+    private byte[] Request(int number, ulong cluster) => TestPacket.Of(
         Says(number).Subject,
         (ref WireWriter writer) => JoinMessage.Write(ref writer, MessageKind.JoinRequest, (ulong)number + 1, default, 0, ProtocolVersions.Supported, "", Says(number)),
         cluster);
 
-    private static byte[] Presentation(int number, ulong cluster) =>
+    private byte[] Presentation(int number, ulong cluster) =>
         TestPacket.Of(Says(number).Subject, (ref WireWriter writer) => Says(number).Write(ref writer), cluster);
 }

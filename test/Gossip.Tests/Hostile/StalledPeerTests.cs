@@ -37,6 +37,7 @@ public sealed class StalledPeerTests
 
         // Its queue is bounded: most messages failed before they took memory.
         Assert.InRange(a.Runtime.Sockets.Counters.FrameBytesOut.Value, 0, (long)Attempts * LargeSize / 2);
+        await Task.WhenAll(a.ProbesAsync(stalled), a.ProbesAsync(well));
         Assert.Equal(MemberState.Alive, a.View.Find(stalled.Id)!.State);
         Assert.Equal(MemberState.Alive, a.View.Find(well.Id)!.State);
         await well.AddTagAsync("served", Cancellation);

@@ -1,11 +1,14 @@
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Node;
 
 /// <summary>Messages right after a node has started.</summary>
-public class FirstMessageTests
+public sealed class FirstMessageTests : IDisposable
 {
     private const int Type = MessageTypeNumber.FirstUser;
+
+    private readonly ClosedPort _absent = new();
 
     [Fact]
     public async Task Messages_by_tag_reach_and_leave_a_node_that_has_just_started()
@@ -36,10 +39,12 @@ public class FirstMessageTests
         Assert.Equal([(seed.Id, SendOutcome.Handled), (second.Id, SendOutcome.Handled)], result.Targets.Select(static target => (target.Target.Id, target.Outcome)).OrderBy(target => target.Id == second.Id));
     }
 
-    private static async Task<GossipNode> StartAsync(string tag, GossipNode? seed)
+    public void Dispose() => _absent.Dispose();
+
+    private async Task<GossipNode> StartAsync(string tag, GossipNode? seed)
     {
-        var options = new GossipOptions { BindAddress = "127.0.0.1:0", Tags = { tag } };
-        options.Seeds.Add(seed?.View.Local.Address.ToString() ?? "127.0.0.1:1");
+        var options = new GossipOptions { BindAddress = "127.0.0.1:0", Tags = { tag }, SilenceTimeout = Awaiting.Silence };
+        options.Seeds.Add(seed?.View.Local.Address.ToString() ?? _absent.Address);
         var node = GossipNode.Create(options);
         node.Messages.Handle(Type, (_, _) => ValueTask.CompletedTask);
         await node.StartAsync(TestContext.Current.CancellationToken);

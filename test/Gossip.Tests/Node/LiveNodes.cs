@@ -8,7 +8,7 @@ internal static class LiveNodes
 {
     public static GossipOptions Options(Action<GossipOptions>? change = null)
     {
-        var options = new GossipOptions { BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local };
+        var options = new GossipOptions { BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence };
         change?.Invoke(options);
         return options;
     }
@@ -30,6 +30,13 @@ internal static class LiveNodes
     }
 
     public static string Address(this GossipNode node) => node.View.Local.Address.ToString();
+
+    /// <summary>Waits until a member has answered a new probe. Its state alone proves little, because these nodes tolerate a long silence.</summary>
+    public static Task ProbesAsync(this GossipNode node, GossipNode other)
+    {
+        var (probes, sent) = (node.Runtime.Probes, node.Runtime.Probes.Sent);
+        return Awaiting.UntilAsync(() => probes.Sent > sent + 1 && probes.Probed == other.Id && probes.RoundTrip is not null);
+    }
 
     public static Task SeesAsync(this GossipNode node, NodeId id, MemberState state) =>
         Awaiting.UntilAsync(() => node.View.Find(id)?.State == state);

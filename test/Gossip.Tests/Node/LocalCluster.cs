@@ -25,7 +25,7 @@ internal sealed class LocalCluster(Way way = Way.Sockets) : IAsyncDisposable
 
     /// <summary>Starts nodes, and waits until they know each other.</summary>
     /// <param name="nodes">The number of nodes.</param>
-    /// <param name="profile">The timing. On a busy machine, nodes with the profile Local may declare each other dead.</param>
+    /// <param name="profile">The timing.</param>
     public static async Task<LocalCluster> StartAsync(int nodes, GossipProfile profile = GossipProfile.Local)
     {
         var cluster = new LocalCluster();
@@ -40,7 +40,7 @@ internal sealed class LocalCluster(Way way = Way.Sockets) : IAsyncDisposable
 
     public GossipOptions Options(Action<GossipOptions>? configure = null)
     {
-        var options = new GossipOptions { ClusterName = Name, BindAddress = AnyPort, Profile = GossipProfile.Local };
+        var options = new GossipOptions { ClusterName = Name, BindAddress = AnyPort, Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence };
         way.Apply(options);
         configure?.Invoke(options);
         return options;

@@ -18,7 +18,7 @@ public sealed class KeyRotationTests
     [InlineData(GossipCipher.ChaCha20Poly1305)]
     public async Task Key_rotation_from_one_member_loses_no_message(GossipCipher cipher)
     {
-        await using var nodes = await SealedNodes.StartAsync(3, SealBench.Key, profile: GossipProfile.Lan); // where a busy machine is not taken for a dead one
+        await using var nodes = await SealedNodes.StartAsync(3, SealBench.Key);
         var (a, old, next) = (nodes[0], nodes[0].Keys.Primary!, (cipher == GossipCipher.Aes256Gcm ? "" : "chacha20-poly1305:") + SealBench.OtherKey);
         var handled = 0;
         foreach (var node in nodes.Skip(1))
@@ -60,6 +60,7 @@ public sealed class KeyRotationTests
 
         Assert.Equal(sent, Volatile.Read(ref handled));
         Assert.All(last.Members, member => Assert.Equal(cipher, Assert.Single(member.Keys).Cipher));
+        await Task.WhenAll(a.ProbesAsync(nodes[1]), nodes[1].ProbesAsync(nodes[2]), nodes[2].ProbesAsync(a));
         Assert.All(nodes, node => Assert.Equal(nodes.Count, node.View.InState(MemberState.Alive).Count()));
         Assert.All(nodes, node => Assert.Equal(0, node.Runtime.Counters[MemberState.Dead]));
 

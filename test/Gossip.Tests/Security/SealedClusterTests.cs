@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -99,6 +100,7 @@ public sealed class SealedClusterTests
 
         await stop.CancelAsync();
         await traffic.InTime();
+        await Task.WhenAll(nodes.Skip(1).Select(a.ProbesAsync));
         Assert.All(nodes, node => Assert.Equal(nodes.Length, node.View.InState(MemberState.Alive).Count()));
 
         await using var late = await StartAsync(SealBench.OtherKey, options => Seed(options, a));
@@ -205,7 +207,7 @@ public sealed class SealedClusterTests
 
     private static Task<GossipNode> StartAsync(string? key, Action<GossipOptions>? change = null, LogLines? logs = null)
     {
-        var options = new GossipOptions { BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local };
+        var options = new GossipOptions { BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence };
         if (key is not null)
         {
             options.EncryptionKeys.Add(key);

@@ -11,17 +11,15 @@ internal sealed class SealedNodes : IAsyncDisposable, IReadOnlyList<GossipNode>
     private readonly string _key;
     private readonly List<GossipNode> _nodes = [];
 
-    private readonly GossipProfile _profile;
-
-    private SealedNodes(string key, GossipProfile profile) => (_key, _profile) = (key, profile);
+    private SealedNodes(string key) => _key = key;
 
     public int Count => _nodes.Count;
 
     public GossipNode this[int index] => _nodes[index];
 
-    public static async Task<SealedNodes> StartAsync(int count, string key, LogLines? logs = null, GossipProfile profile = GossipProfile.Local)
+    public static async Task<SealedNodes> StartAsync(int count, string key, LogLines? logs = null)
     {
-        var nodes = new SealedNodes(key, profile);
+        var nodes = new SealedNodes(key);
         for (var i = 0; i < count; i++)
         {
             await nodes.AddAsync(logs: logs);
@@ -34,7 +32,6 @@ internal sealed class SealedNodes : IAsyncDisposable, IReadOnlyList<GossipNode>
     {
         var options = LiveNodes.Options(options =>
         {
-            options.Profile = _profile;
             options.EncryptionKeys.Add(_key);
             change?.Invoke(options);
         });

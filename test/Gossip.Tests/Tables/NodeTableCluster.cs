@@ -1,6 +1,7 @@
 using Gossip.Agreement;
 using Gossip.Node;
 using Gossip.Tables;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Tables;
@@ -113,7 +114,7 @@ internal sealed class NodeTableCluster : ITableCluster
 
     private async Task<GossipNode> StartNodeAsync(TableOptions table, string id, bool isClient = false)
     {
-        var options = new GossipOptions { ClusterName = _name, NodeId = id, BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local, Table = table, Client = isClient };
+        var options = new GossipOptions { ClusterName = _name, NodeId = id, BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence, Table = table, Client = isClient };
         foreach (var other in _voters.OfType<GossipNode>().Concat(_observers))
         {
             options.Seeds.Add($"{other.View.Local.Address}");

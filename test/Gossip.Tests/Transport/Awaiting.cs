@@ -9,6 +9,9 @@ internal static class Awaiting
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>The <c>SilenceTimeout</c> of nodes with real clocks. It outlasts the stalls of a busy machine.</summary>
+    public static TimeSpan Silence { get; } = TimeSpan.FromSeconds(20);
+
     public static Task<T> NextAsync<T>(this Channel<T> channel) => channel.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().InTime();
 
     public static Task InTime(this Task task) => task.WaitAsync(Deadline, TestContext.Current.CancellationToken);

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Tests.Transport;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
@@ -105,7 +106,7 @@ internal sealed class ProviderCluster : IAsyncDisposable
     internal static void Configure(GossipClusteringOptions options, IEnumerable<string> seeds)
     {
         options.BindAddress = "127.0.0.1:0";
-        options.Profile = GossipProfile.Local;
+        (options.Profile, options.SilenceTimeout) = (GossipProfile.Local, Awaiting.Silence);
         options.StopTimeout = TimeSpan.FromSeconds(2);
         foreach (var seed in seeds)
         {

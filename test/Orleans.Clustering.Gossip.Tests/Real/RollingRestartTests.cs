@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip;
+using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -20,8 +21,7 @@ public sealed class RollingRestartTests
         var known = -1; // absences of seeds in the log before a restart
         await using var cluster = await SiloCluster.StartAsync(3, silo => silo
             .Configure<ClusterMembershipOptions>(static options => options.LocalHealthDegradationMonitoringPeriod = TimeSpan.FromMilliseconds(20)) // so that checks meet each moment of a stop
-            .Services.AddSingleton<ILoggerProvider>(log).AddSingleton<IHostedService>(new Pause(() => log.AddsAsync(SeedAbsent, known))),
-            static options => options.Profile = GossipProfile.Lan); // with the profile for one machine, a busy one may look like a death
+            .Services.AddSingleton<ILoggerProvider>(log).AddSingleton<IHostedService>(new Pause(() => log.AddsAsync(SeedAbsent, known))));
         await cluster.AwaitActiveAsync(3);
         var start = log.Lines.Count();
         for (var i = 0; i < 3; i++)
@@ -31,8 +31,12 @@ public sealed class RollingRestartTests
             await cluster.AwaitActiveAsync(3);
         }
 
+        // A node that missed a leave would suspect that member before this wait ends.
+        await Awaiting.UntilAsync(() => cluster.Test.Silos.All(silo => cluster.Service<GossipNode>(silo).View.Present.Count() == 3));
+
         // Orleans itself warns of each restart, of the test's machine, and of requests to silos that stop. The very first silo names the seeds that are still absent.
         var warnings = log.Lines.Where((line, number) => line.Level >= LogLevel.Warning && line.Text.Contains("Gossip", StringComparison.Ordinal)
+            && !line.Text.StartsWith("Orleans.Runtime.Scheduler.", StringComparison.Ordinal) // it names slow work, such as Orleans' own GossipToRemoteSilos
             && !(number < start && line.Text.Contains("Could not join through", StringComparison.Ordinal))).ToList();
         Assert.True(warnings.Count == 0, string.Join('\n', warnings));
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Gossip;
+using Gossip.Tests.Transport;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -99,7 +100,7 @@ internal sealed class SiloCluster : IAsyncDisposable
 
     private void Configure(GossipClusteringOptions options)
     {
-        options.Profile = GossipProfile.Local;
+        (options.Profile, options.SilenceTimeout) = (GossipProfile.Local, Awaiting.Silence);
         foreach (var seed in _seeds)
         {
             options.Seeds.Add($"127.0.0.1:{seed}");

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using Gossip.Tests.Messaging;
+using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Xunit;
@@ -13,7 +15,7 @@ public sealed class MajorityWatchTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Silo_without_a_majority_ends_in_time_only_if_the_option_is_set()
+    public async Task Silo_without_a_majority_ends_only_if_the_option_is_set()
     {
         await using var cluster = await ProviderCluster.StartAsync(1);
         var (ended, unset) = (new Errors(), new Errors());
@@ -22,12 +24,26 @@ public sealed class MajorityWatchTests
 
         var sinceBeforeStop = Stopwatch.StartNew(); // the majority is lost at some moment of the stop
         await cluster.Handle(0).Node.StopAsync(new CancellationToken(canceled: true));
-        var clock = Stopwatch.StartNew();
         await ended.First.WaitAsync(Token);
 
         Assert.InRange(sinceBeforeStop.Elapsed, Limit / 2, TimeSpan.MaxValue);
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, Limit * 3); // exactly the limit at most, on an idle machine
         Assert.False(unset.First.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Loss_just_after_a_successful_read_is_reported_within_the_limit()
+    {
+        var clock = new TestClock();
+        var reads = 0;
+        await MajorityWatch.WaitForLossAsync(Limit, ReadAsync, clock, Token).InTime();
+
+        Assert.InRange(clock.GetElapsedTime(0), Limit / 2, Limit);
+
+        Task<bool> ReadAsync(TimeSpan timeout)
+        {
+            clock.Advance(timeout); // a failed read uses all of its time
+            return Task.FromResult(reads++ == 0);
+        }
     }
 
     /// <summary>Another silo loses its only voter at the same time. When that one ends, the silo with a majority had the same time to end by mistake.</summary>

@@ -30,13 +30,13 @@ public sealed class ShutdownFallbackTests
                 options.Profile = GossipProfile.Local;
                 options.Seeds.Add(seed);
                 options.Table!.Votes = false;
-                options.Table.OperationTimeout = TimeSpan.FromSeconds(2); // the calls before the loss have to succeed on a busy machine, too
             },
             services: services => host.AddTo(services, own.SiloAddress));
         await silo.Table.InitializeMembershipTable(true);
         Assert.True(await silo.Table.InsertRow(own, (await silo.Table.ReadAll()).Version.Next()));
         var read = await silo.Table.ReadAll();
         await keeper.Node.StopAsync(new CancellationToken(canceled: true));
+        silo.ExpectTimeouts();
 
         own.Status = SiloStatus.ShuttingDown;
         await Assert.ThrowsAsync<TableUnavailableException>(silo.Table.ReadAll);

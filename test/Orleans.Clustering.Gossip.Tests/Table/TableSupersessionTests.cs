@@ -29,7 +29,6 @@ public sealed class TableSupersessionTests
                 options.Profile = GossipProfile.Local;
                 options.Seeds.Add(seed);
                 options.Table!.Votes = false;
-                options.Table.OperationTimeout = TimeSpan.FromSeconds(1); // enough for a write on a busy machine
             },
             services: services =>
             {
@@ -41,6 +40,7 @@ public sealed class TableSupersessionTests
         var read = await silo.Table.ReadAll();
 
         await keeper.Node.StopAsync(new CancellationToken(canceled: true));
+        silo.ExpectTimeouts();
         await Assert.ThrowsAsync<TableUnavailableException>(silo.Table.ReadAll);
         Assert.False(host.ApplicationStopping.IsCancellationRequested); // a majority may return
 

@@ -15,7 +15,7 @@ internal sealed record ProtocolTiming
     public required TimeSpan IndirectTimeout { get; init; }
 
     /// <summary>How much longer a probe waits for its helpers once the target's machine has refused a connection.</summary>
-    public TimeSpan RefusalTimeout => IndirectTimeout / RefusedDivisor;
+    public TimeSpan RefusalTimeout { get => field == default ? IndirectTimeout / RefusedDivisor : field; private init; }
 
     /// <summary>The number of members that are asked to probe a member that did not answer (SWIM §3.1: k).</summary>
     public int IndirectProbes { get; init; } = 3;
@@ -118,6 +118,10 @@ internal sealed record ProtocolTiming
         GossipProfile.Wan => Wan,
         _ => throw new ArgumentOutOfRangeException(nameof(profile), profile, "Choose GossipProfile.Local, Lan or Wan."),
     };
+
+    /// <summary>Gets a timing that waits this long for a silent member, but no longer than before for one that refuses connections.</summary>
+    public ProtocolTiming WithSilenceTimeout(TimeSpan? timeout) =>
+        timeout is { } silence ? this with { IndirectTimeout = silence, RefusalTimeout = RefusalTimeout } : this;
 
     /// <summary>The number of times that one node sends one rumour: ⌈ln n⌉ + c.</summary>
     /// <remarks>

@@ -119,6 +119,12 @@ public class GossipOptions
     internal ProtocolVersions Versions { get; set; } = ProtocolVersions.Supported;
 
     /// <summary>
+    /// How long a member may be silent before it is suspected, instead of the profile's time. Tests set it, so that a busy machine does not look like a
+    /// failure. A member whose machine refuses connections is suspected as soon as usual.
+    /// </summary>
+    internal TimeSpan? SilenceTimeout { get; set; }
+
+    /// <summary>
     /// The in-memory network that the node uses instead of sockets. <see cref="BindAddress"/> is the node's address on that network. Default: null.
     /// </summary>
     internal InMemoryNetwork? Network { get; set; }

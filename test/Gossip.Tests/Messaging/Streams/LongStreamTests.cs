@@ -22,8 +22,8 @@ public sealed class LongStreamTests
     public async Task Requests_are_answered_and_members_stay_alive_during_a_long_stream()
     {
         await using var cluster = new LocalCluster();
-        await cluster.AddAsync(options => options.Profile = GossipProfile.Lan);
-        await cluster.AddAsync(options => options.Profile = GossipProfile.Lan);
+        await cluster.AddAsync(options => (options.Profile, options.SilenceTimeout) = (GossipProfile.Lan, null));
+        await cluster.AddAsync(options => (options.Profile, options.SilenceTimeout) = (GossipProfile.Lan, null));
         await cluster.FormedAsync();
         var (a, b) = cluster.Pair();
         using var answers = b.Messages.HandleRequest(Type, (context, _) => new(context.Payload));

@@ -60,7 +60,7 @@ public class GossipChannelsTests
         var b = await cluster.AddAsync(options => options.Messaging = new MessagingOptions { HandlerConcurrency = 1, HandlerQueue = 1 });
         await cluster.FormedAsync();
         var channels = b.OpenChannels(Type);
-        var options = new SendOptions { Timeout = TimeSpan.FromSeconds(2) };
+        var options = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
         var outcomes = new List<SendOutcome>();
         for (var i = 0; i < GossipChannels.Capacity; i++)
         {

@@ -21,7 +21,7 @@ public sealed class DurableVotersTests
         {
             var (relay, table) = (links.Add(), new TableOptions { InitialNodes = CoordinationNodes.Voters, DataDirectory = nodes.DirectoryOf(i) });
             var node = await nodes.Cluster.AddAsync(options =>
-                (options.Table, options.TcpOnly, options.Profile, options.AdvertiseAddress) = (table, true, GossipProfile.Lan, relay.Address));
+                (options.Table, options.TcpOnly, options.Profile, options.AdvertiseAddress, options.SilenceTimeout) = (table, true, GossipProfile.Lan, relay.Address, null));
             relay.ForwardTo(node.Id, node.Runtime.Transport.LocalEndpoint.ToIPEndPoint());
         }
 

@@ -140,6 +140,7 @@ public sealed class TableBadInputTests : IDisposable
         }))
         {
             await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Acceptors is [{ State: TableAcceptorState.Lost }]);
+            node.Runtime.Table!.Client.Timeout = ShortTimeout;
             Assert.Contains("another copy of this node's data directory", (await Assert.ThrowsAsync<TableUnavailableException>(() => node.Table.ReadAllAsync(Token))).Message, StringComparison.Ordinal);
         }
 
@@ -181,27 +182,25 @@ public sealed class TableBadInputTests : IDisposable
         {
             var liveness = new GossipLivenessCheck(node);
             File.CreateSymbolicLink(link, "/dev/full"); // so the log cannot be replaced when it has grown
-            TableUnavailableException? error = null;
-            for (var i = 0; error is null; i++)
+            var lost = Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Acceptors is [{ State: TableAcceptorState.Lost }]);
+            Task write;
+            while (await Task.WhenAny(write = InsertAsync(node, $"row-{answered.Count}", new byte[RowBytes]), lost) == write)
             {
-                Assert.True(i < 64);
-                try
-                {
-                    await InsertAsync(node, $"row-{i}", new byte[RowBytes]);
-                    answered.Add($"row-{i}");
-                }
-                catch (TableUnavailableException e)
-                {
-                    error = e;
-                }
+                await write;
+                answered.Add($"row-{answered.Count}");
+                Assert.True(answered.Count < 64);
             }
 
-            await Awaiting.UntilAsync(async () => Assert.Single((await node.GetTableStatusAsync(Token)).Acceptors).State == TableAcceptorState.Lost);
+            await lost;
+            node.Runtime.Table!.Client.Timeout = ShortTimeout;
             var told = (await Assert.ThrowsAsync<TableUnavailableException>(() => InsertAsync(node, "too much", new byte[1]))).Message;
             Assert.Contains(link, told, StringComparison.Ordinal);
             Assert.DoesNotContain(nameof(GossipNode.TableRecovery), told, StringComparison.Ordinal);
+            Assert.False(write.IsCompleted);
 
+            node.Runtime.Table.Client.Timeout = TimeSpan.FromMinutes(1);
             File.Delete(link);
+            await write;
             await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).HasQuorum);
             await InsertAsync(node, "later", new byte[1]);
             answered.Add("later");
@@ -223,7 +222,12 @@ public sealed class TableBadInputTests : IDisposable
         Directory.Move(_directory, _directory + "-moved");
         try
         {
-            await Assert.ThrowsAsync<TableUnavailableException>(() => InsertAsync(node, "next", new byte[1]));
+            node.Runtime.Table!.Client.Timeout = ShortTimeout;
+            await Awaiting.UntilAsync(async () =>
+            {
+                await Assert.ThrowsAsync<TableUnavailableException>(() => InsertAsync(node, "next", new byte[1]));
+                return node.Runtime.FatalError is not null; // on a busy machine, a call can time out before it reaches the disk
+            });
             var health = await liveness.CheckHealthAsync(new HealthCheckContext(), Token);
             Assert.Equal(HealthStatus.Unhealthy, health.Status);
             Assert.Contains(_directory, health.Description, StringComparison.Ordinal);
@@ -328,7 +332,7 @@ public sealed class TableBadInputTests : IDisposable
     [Long]
     public async Task Ten_thousand_rows_outlive_a_restart()
     {
-        await using (var node = await StartAsync(Wait))
+        await using (var node = await StartAsync())
         {
             var version = (await node.Table.ReadAllAsync(Token)).Version;
             for (var i = 0; i < Rows; i++)
@@ -338,11 +342,10 @@ public sealed class TableBadInputTests : IDisposable
             }
         }
 
-        await using var again = await StartAsync(Wait);
+        await using var again = await StartAsync();
         var table = await again.Table.ReadAllAsync(Token);
         Assert.Equal((Rows, Rows), (table.Rows.Length, table.Version.Number));
 
-        static void Wait(GossipOptions options) => options.Table!.OperationTimeout = TimeSpan.FromMinutes(1); // a busy machine may take seconds for one row
         static string Key(int i) => string.Create(CultureInfo.InvariantCulture, $"S10.0.0.{i}:11111@123456789");
     }
 
@@ -363,7 +366,7 @@ public sealed class TableBadInputTests : IDisposable
             NodeId = NodeId.Derive(_name, "one").ToString(),
             BindAddress = LocalCluster.AnyPort,
             Profile = GossipProfile.Local,
-            Table = new TableOptions { DataDirectory = _directory, OperationTimeout = TimeSpan.FromSeconds(2) },
+            Table = new TableOptions { DataDirectory = _directory, OperationTimeout = TimeSpan.FromMinutes(1) },
         };
         configure?.Invoke(options);
         return GossipNode.StartAsync(options, cancellationToken: Token);

@@ -107,7 +107,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         Assert.Equal(before.Incarnation, (await LineageAsync(seed)).Incarnation);
         Assert.Equal(["before"], await KeysAsync(seed));
 
-        static void Voter(GossipOptions options) => options.Table = new TableOptions { Founding = TableFounding.Never, OperationTimeout = Timeout };
+        static void Voter(GossipOptions options) => options.Table = new TableOptions { Founding = TableFounding.Never, OperationTimeout = Patience };
     }
 
     [Fact]
@@ -119,7 +119,9 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         await _cluster.KillAsync(voters[1]);
         await UntilAsync(async () => !(await voters[2].GetTableStatusAsync(Token)).HasQuorum);
 
+        reader.Runtime.Table!.Client.Timeout = Timeout;
         var refused = await Assert.ThrowsAsync<TableUnavailableException>(() => WriteAsync(reader, "refused"));
+        reader.Runtime.Table.Client.Timeout = Patience;
         Assert.Contains("GossipNode.TableRecovery", refused.Message, StringComparison.Ordinal);
         var stores = await voters[2].TableRecovery.SurveyAsync(Token);
         Assert.Equal(new[] { voters[2].Id, reader.Id }.Order(), stores.Select(store => store.Node).Order());
@@ -147,6 +149,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         reader = await ReaderAsync(isDurable: true);
         var stranger = await FounderAsync(1, isDurable: true);
         await UntilAsync(async () => await SupersessionAsync(stranger) is not null);
+        stranger.Runtime.Table!.Client.Timeout = Timeout;
         var superseded = await Assert.ThrowsAsync<TableSupersededException>(() => stranger.Table.ReadAllAsync(Token));
         Assert.Contains("remove its data directory", superseded.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<TableSupersededException>(() => WriteAsync(stranger, "stranger"));
@@ -184,13 +187,13 @@ public sealed class TableSuccessionTests : IAsyncDisposable
             options.Seeds.Add(seed);
         }
 
-        options.Table = new TableOptions { OperationTimeout = Timeout };
+        options.Table = new TableOptions { OperationTimeout = Patience };
     }));
 
     private Task<GossipNode> ReaderAsync(bool isDurable) => _cluster.AddAsync(options =>
     {
         options.NodeId = Id(Founders);
-        options.Table = new TableOptions { Founding = TableFounding.Never, DataDirectory = DirectoryOf(Founders, isDurable), OperationTimeout = Timeout };
+        options.Table = new TableOptions { Founding = TableFounding.Never, DataDirectory = DirectoryOf(Founders, isDurable), OperationTimeout = Patience };
     });
 
     private Task<GossipNode> FounderAsync(int index, bool isDurable = false) => _cluster.AddAsync(options =>
@@ -207,7 +210,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
             Expect = Needed,
             ExpectOf = Founders,
             DataDirectory = DirectoryOf(index, isDurable),
-            OperationTimeout = Timeout,
+            OperationTimeout = Patience,
         };
     });
 
