@@ -54,16 +54,25 @@ internal sealed class OldCounts : CoordinationPlant
     }
 }
 
-/// <summary>A coordinator continues from the first note that it ever got, not from that of the latest round.</summary>
+/// <summary>A coordinator reuses a note for later rounds, so the note misses their renewals.</summary>
 internal sealed class StaleNote : CoordinationPlant
 {
-    public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Remembering(counts);
+    public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Reusing(counts);
 
-    private sealed class Remembering(IRegisterMaintenance inner) : KeeperDecorator(inner)
+    private sealed class Reusing(IRegisterMaintenance inner) : KeeperDecorator(inner)
     {
-        private RoundNote? _first;
+        private ReadOnlyMemory<byte> _note;
+        private long _reusedUntil;
 
-        public override void OnBecameCoordinator(long now, RoundNote? note) => base.OnBecameCoordinator(now, _first ??= note);
+        public override ReadOnlyMemory<byte> CreateNote(long now)
+        {
+            if (now >= _reusedUntil)
+            {
+                (_note, _reusedUntil) = (base.CreateNote(now), now + TimeSpan.FromSeconds(10).Ticks);
+            }
+
+            return _note;
+        }
     }
 }
 
@@ -131,7 +140,7 @@ internal abstract class KeeperDecorator(IRegisterMaintenance inner) : IRegisterM
 
     public virtual void OnBecameCoordinator(long now, RoundNote? note) => inner.OnBecameCoordinator(now, note);
 
-    public ReadOnlyMemory<byte> CreateNote(long now) => inner.CreateNote(now);
+    public virtual ReadOnlyMemory<byte> CreateNote(long now) => inner.CreateNote(now);
 
     public bool IsUrgent(Change change) => inner.IsUrgent(change);
 

@@ -82,6 +82,18 @@ public sealed class LoadTests
         }
     }
 
+    [Fact]
+    public void Renewal_needs_no_room_in_the_session()
+    {
+        var value = _world.Nodes.Single(node => node.Engine.IsLeading).Engine.Known!;
+        var lease = ((CoordinationState)value.State).Locks.Leases.Keys.Single();
+
+        Assert.Equal((ChangeOutcome.TooMany, ChangeOutcome.Done), (Run(Write(0)), Run(new RenewLease(lease))));
+
+        ChangeOutcome Run(CoordinationChange change) =>
+            new Evaluation(value).Run(new Change(new ChangeId(_holder.Self, 2 * Sessions.MaxOutstanding), 1, OperationFormat.Encode(change)), out _);
+    }
+
     private static WriteStore Write(int size) => new([], [new SetEntry("key", PayloadKind.Bytes, new byte[size])]);
 
     private long Request(string name)
