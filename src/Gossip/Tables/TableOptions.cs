@@ -147,6 +147,7 @@ public enum TableVersionFloor
     /// <para>
     /// The new table starts above the earlier one if commits averaged fewer than two per second between the creation of the two tables. That interval is
     /// measured by the clocks of the nodes that send each table's first write. An Orleans cluster makes a few commits for each silo that starts or stops.
+    /// A recovery after a lost majority counts as 2^20 commits, which the floor takes six days to catch up with.
     /// </para>
     /// <para>The floor stops rising on 2054-10-10, at 1 879 048 191, which leaves room for 2^28 more commits.</para>
     /// </remarks>
