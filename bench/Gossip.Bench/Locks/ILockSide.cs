@@ -15,7 +15,7 @@ internal interface ILockSide
     Task SetAsync(string key, string value, CancellationToken cancellationToken);
 }
 
-/// <summary>Takes locks, one at a time.</summary>
+/// <summary>Takes locks under one lease.</summary>
 internal interface ILockUser : IAsyncDisposable
 {
     /// <summary>Waits for a lock. Its disposal releases it.</summary>

@@ -33,6 +33,16 @@ internal static class LockSpeed
         results.Add(LockMetrics.TurnWorst, clients, name, all.Worst);
     }
 
+    public static async Task MeasureAmongHeldAsync(ILockSide side, Side name, int held, ResultSet results, CancellationToken cancellationToken)
+    {
+        await using var user = await side.LockUserAsync(0, cancellationToken);
+        var locks = new IAsyncDisposable[held];
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = 32, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, held, parallel, async (i, token) => locks[i] = await user.AcquireAsync($"held-{i}", token));
+        results.Add(LockMetrics.AmongHeld, held, name, (await TakeTurnsAsync(user, Stopwatch.StartNew(), cancellationToken)).Median);
+        await Parallel.ForAsync(0, held, parallel, (i, _) => locks[i].DisposeAsync());
+    }
+
     public static async Task MeasureTakeoverAsync(ILockSide side, Side name, int leaseSeconds, ResultSet results, CancellationToken cancellationToken)
     {
         var key = $"crash-{leaseSeconds}";

@@ -21,6 +21,7 @@ internal sealed class TableCampaign(TableCommandLine command, TextWriter log)
 
     private static readonly int[] Contenders = [10, 50];
     private static readonly int[] LockUsers = [1, 50];
+    private static readonly int[] HeldLocks = [10, 10_000];
     private static readonly int[] LeaseSeconds = [2, 10];
     private static readonly int[] Starters = [30, 100];
 
@@ -102,6 +103,11 @@ internal sealed class TableCampaign(TableCommandLine command, TextWriter log)
             foreach (var clients in command.Only.Contains(Turns) ? LockUsers : [])
             {
                 await LockSpeed.MeasureTurnsAsync(side.Locks, side.Side, clients, _results, cancellationToken);
+            }
+
+            foreach (var held in command.Only.Contains(Turns) ? HeldLocks : [])
+            {
+                await LockSpeed.MeasureAmongHeldAsync(side.Locks, side.Side, held, _results, cancellationToken);
             }
 
             foreach (var seconds in command.Only.Contains(Takeover) ? LeaseSeconds : [])
