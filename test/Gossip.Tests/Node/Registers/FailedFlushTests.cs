@@ -1,5 +1,6 @@
 using Gossip.Hosting;
 using Gossip.Tests.Agreement.Storage;
+using Gossip.Tests.Coordination;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -7,7 +8,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
-/// <summary>Tests a node whose fsync really fails.</summary>
+/// <summary>Tests a node that cannot write to its disk.</summary>
 [Slow]
 public sealed class FailedFlushTests
 {
@@ -34,6 +35,30 @@ public sealed class FailedFlushTests
         {
             directory.Delete(recursive: true);
         }
+    }
+
+    /// <summary>A fourth node takes the seat, so the table's status shows no missing voter.</summary>
+    [Fact]
+    public async Task Replaced_voter_is_degraded_while_it_cannot_write()
+    {
+        await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
+        var spare = new TableOptions { Founding = TableFounding.Never, DataDirectory = nodes.DirectoryOf(CoordinationNodes.Voters) };
+        var writer = await nodes.Cluster.AddAsync(options => options.Table = spare);
+        var (failing, identity) = (nodes[2], Path.Combine(nodes.DirectoryOf(2), "identity"));
+        await HealthAsync(health => health.Status == HealthStatus.Healthy);
+
+        FileStream? held = null;
+        await Awaiting.UntilAsync(() => Record.Exception(() => held = File.Open(identity, FileMode.Open, FileAccess.Read, FileShare.None)) is null);
+        await using (held) // each write reads this file
+        {
+            Assert.True(await writer.Table.InsertRowAsync("row", new byte[1], (await writer.Table.ReadAllAsync(Token)).Version, cancellationToken: Token));
+            await HealthAsync(health => health is { Status: HealthStatus.Degraded, Exception: TableStoreException });
+        }
+
+        await HealthAsync(health => health.Status == HealthStatus.Healthy);
+
+        Task HealthAsync(Func<HealthCheckResult, bool> condition) =>
+            Awaiting.UntilAsync(async () => condition(await new GossipHealthCheck(failing).CheckHealthAsync(new HealthCheckContext(), Token)));
     }
 
     [Fact(Explicit = true)]
