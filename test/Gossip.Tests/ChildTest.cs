@@ -14,6 +14,14 @@ internal static class ChildTest
     /// <summary>Starts it with an environment variable. The caller ends the process.</summary>
     public static Process Start(Type tests, string method, (string Name, string Value) variable) => Process.Start(Command(tests, method, variable))!;
 
+    /// <summary>Starts it as <see cref="Start"/> does, with pipes to its input and output.</summary>
+    public static Process StartWithPipes(Type tests, string method, (string Name, string Value) variable)
+    {
+        var start = Command(tests, method, variable);
+        (start.RedirectStandardInput, start.RedirectStandardOutput) = (true, true);
+        return Process.Start(start)!;
+    }
+
     /// <summary>Sends a signal, such as STOP, to a process.</summary>
     public static async Task SignalAsync(Process process, string signal)
     {

@@ -1,0 +1,187 @@
+using System.Diagnostics;
+using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
+using Xunit;
+
+namespace Gossip.Tests.Coordination.Hardship;
+
+/// <summary>
+/// The promises about time, with five processes that live under one hardship. Three voters have data directories, and two spare nodes have none. A node in
+/// the test's own process looks on.
+/// </summary>
+/// <remarks>
+/// Real time is the subject here. "Not before" is checked exactly. "Within" gets <see cref="Slack"/>, because the machine may be busy: the exact limits are
+/// checked in virtual time (test/Guarantees.md).
+/// </remarks>
+public abstract class HardshipStory : IAsyncLifetime
+{
+    private static readonly TimeSpan Slack = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Lease = NodeSetup.LeaseTime;
+    private static readonly TimeSpan TwoSeconds = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time in which gossip finds a silent node dead, and the new voters become known.</summary>
+    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(15);
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-hardship-");
+    private readonly List<NodeProcess> _nodes = [];
+    private GossipNode _observer = null!;
+
+    private protected IReadOnlyList<NodeProcess> Nodes => _nodes;
+
+    private protected virtual bool IsCuttable => false;
+
+    /// <summary>The factor by which the hardship slows the nodes' own time.</summary>
+    private protected virtual double Slowdown => 1;
+
+    private protected static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    [Long]
+    public async Task Promises_about_time_hold()
+    {
+        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
+        await StartAsync();
+        var (first, second, third) = (_nodes[0], _nodes[1], _nodes[2]);
+        await first.DoAsync("hold");
+        var token = (await first.ExpectAsync("held")).Token;
+        await BeginAsync();
+        await FocusAsync(holder: first, voter: third);
+
+        await EntryExpiresOnTimeAsync();
+        await LockIsLostWithoutMajorityAsync(first, [second, third]);
+        await first.DoAsync("hold");
+        token = Rises(token, await first.ExpectAsync("held"));
+        await second.DoAsync("hold");
+        await LockIsKeptAsync(first, second);
+
+        var killedAt = Stopwatch.GetTimestamp();
+        first.Kill();
+        var takeover = await second.ExpectAsync("held");
+        token = Rises(token, takeover);
+        AssertWithin("takeover after a crash", killedAt, takeover.At, Lease + TwoSeconds);
+
+        var replacing = VoterIsReplacedAsync(first, killedAt, TimeSpan.FromSeconds(60));
+        await Task.WhenAny(replacing, Task.Delay(TimeSpan.FromSeconds(45), Token)); // a flood all this time would only slow other tests
+        await FocusAsync(holder: second, voter: _nodes[4]);
+        var spare = await replacing;
+        await FocusAsync(holder: second, voter: spare);
+        var pausedAt = Stopwatch.GetTimestamp();
+        spare.Pause();
+        await FocusAsync(holder: second, voter: await VoterIsReplacedAsync(spare, pausedAt, TimeSpan.FromSeconds(10)));
+
+        await third.DoAsync("hold");
+        await LockIsKeptAsync(second, third);
+        Rises(token, await CleanStopHandsOverAsync(second, third));
+        await _observer.Store.SetAsync("after", "the planned stop", cancellationToken: Token);
+    }
+
+    public ValueTask InitializeAsync() => default;
+
+    public virtual async ValueTask DisposeAsync()
+    {
+        _nodes.ForEach(static node => node.Dispose());
+        if (_observer is not null)
+        {
+            await _observer.StopAsync(new CancellationToken(canceled: true));
+        }
+
+        _directory.Delete(recursive: true);
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>Begins a hardship that all nodes share.</summary>
+    private protected virtual Task BeginAsync() => Task.CompletedTask;
+
+    /// <summary>Moves the hardship to the holder of the lock, and its link to a voter.</summary>
+    private protected virtual Task FocusAsync(NodeProcess holder, NodeProcess voter) => Task.CompletedTask;
+
+    private static long Rises(long token, (long At, long Token) grant)
+    {
+        Assert.True(grant.Token > token, $"The token {grant.Token} follows {token}.");
+        return grant.Token;
+    }
+
+    private static async Task LockIsKeptAsync(NodeProcess holder, NodeProcess waiter)
+    {
+        await Task.Delay(Lease * 2, Token);
+        Assert.False(holder.HasLockReport, "The holder lost its lock.");
+        Assert.False(waiter.HasLockReport, "The waiting node got the lock.");
+    }
+
+    private async Task StartAsync()
+    {
+        var setup = new NodeSetup(GossipKeys.Generate(), IsCuttable);
+        _observer = await GossipNode.StartAsync(setup.ToOptions(), cancellationToken: Token);
+        setup = setup with { Seed = LocalCluster.Address(_observer) };
+        _nodes.AddRange(Enumerable.Range(0, 3).Select(i => new NodeProcess(setup with { Directory = Path.Combine(_directory.FullName, $"{i}") })));
+        await Task.WhenAll(_nodes.Select(static node => node.StartedAsync()));
+        await Awaiting.UntilAsync(async () =>
+            (await _observer.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter.State == TableAcceptorState.Serving) == 3);
+        _nodes.AddRange([new NodeProcess(setup), new NodeProcess(setup)]);
+        await Task.WhenAll(_nodes[3..].Select(static node => node.StartedAsync()));
+    }
+
+    private async Task EntryExpiresOnTimeAsync()
+    {
+        var (timeToLive, before) = (TimeSpan.FromSeconds(3), Stopwatch.GetTimestamp());
+        await _observer.Store.SetAsync("session", "ann", new() { TimeToLive = timeToLive }, Token);
+        var written = Stopwatch.GetTimestamp();
+        while (await _observer.Store.GetAsync("session", Token) is not null)
+        {
+            AssertWithin("time to live", written, Stopwatch.GetTimestamp(), timeToLive + TwoSeconds, isFinal: false);
+            await Task.Delay(100, Token);
+        }
+
+        Assert.True(Stopwatch.GetElapsedTime(before) >= timeToLive, "The entry expired early.");
+    }
+
+    private async Task LockIsLostWithoutMajorityAsync(NodeProcess holder, NodeProcess[] voters)
+    {
+        Assert.False(holder.HasLockReport, "The holder lost its lock.");
+        Array.ForEach(voters, static voter => voter.Pause());
+        var pausedAt = Stopwatch.GetTimestamp();
+        AssertWithin("loss without a majority", pausedAt, (await holder.ExpectAsync("cancelled")).At, Lease);
+        Array.ForEach(voters, static voter => voter.Resume());
+        await holder.ExpectAsync("ended");
+    }
+
+    /// <summary>Waits until a spare node has the seat of a missing voter in both registers, and returns that node.</summary>
+    private async Task<NodeProcess> VoterIsReplacedAsync(NodeProcess missing, long since, TimeSpan delay)
+    {
+        NodeId[] table, lockStore;
+        do
+        {
+            await Task.Delay(100, Token);
+            var status = await _observer.GetTableStatusAsync(Token);
+            (table, lockStore) = ([.. status.Acceptors.Select(static voter => voter.Node)], [.. status.Coordination!.Acceptors.Select(static voter => voter.Node)]);
+            Assert.Equal((3, 3), (table.Length, lockStore.Length));
+            Assert.True(table.Contains(missing.Id) || Stopwatch.GetElapsedTime(since) >= delay, "The voter was replaced early.");
+            AssertWithin("replacement of a voter", since, Stopwatch.GetTimestamp(), delay + DetectionTime, isFinal: false);
+        }
+        while (table.Contains(missing.Id) || !table.Order().SequenceEqual(lockStore.Order()));
+
+        TestContext.Current.TestOutputHelper!.WriteLine($"replacement of a voter: {Stopwatch.GetElapsedTime(since).TotalSeconds:0.0} s");
+        return _nodes[3..].Single(spare => table.Contains(spare.Id));
+    }
+
+    private async Task<(long At, long Token)> CleanStopHandsOverAsync(NodeProcess holder, NodeProcess waiter)
+    {
+        var stopping = holder.StopAsync();
+        await holder.ExpectAsync("cancelled");
+        var (endedAt, grant) = ((await holder.ExpectAsync("ended")).At, await waiter.ExpectAsync("held"));
+        Assert.True(grant.At > endedAt, "The next holder began before the work had ended.");
+        AssertWithin("takeover after a clean stop", endedAt, grant.At, TwoSeconds);
+        await stopping;
+        return grant;
+    }
+
+    private void AssertWithin(string subject, long from, long to, TimeSpan promise, bool isFinal = true)
+    {
+        var elapsed = Stopwatch.GetElapsedTime(from, to);
+        Assert.True(elapsed <= (promise * Slowdown) + Slack, $"The {subject} took {elapsed} instead of at most {promise}.");
+        if (isFinal)
+        {
+            TestContext.Current.TestOutputHelper!.WriteLine($"{subject}: {elapsed.TotalSeconds:0.0} s");
+        }
+    }
+}

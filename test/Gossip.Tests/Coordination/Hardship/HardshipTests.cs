@@ -1,0 +1,62 @@
+namespace Gossip.Tests.Coordination.Hardship;
+
+/// <summary>The thread pool of every node runs nothing at all.</summary>
+public sealed class StarvedProcessTests : HardshipStory
+{
+    private protected override Task BeginAsync() => Task.WhenAll(Nodes.Select(static node => node.DoAsync("starve")));
+}
+
+/// <summary>All nodes stand still again and again, as under a processor quota. A stall comes sooner than a lease can end.</summary>
+public sealed class StalledProcessTests : HardshipStory
+{
+    private static readonly TimeSpan Stall = TimeSpan.FromSeconds(0.7);
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(3.5);
+
+    private readonly TaskCompletionSource _ended = new();
+    private Task _stalling = Task.CompletedTask;
+
+    private protected override double Slowdown => Period / (Period - Stall);
+
+    public override async ValueTask DisposeAsync()
+    {
+        _ended.SetResult();
+        await _stalling;
+        await base.DisposeAsync();
+    }
+
+    private protected override Task BeginAsync()
+    {
+        // On a thread of its own, so that a busy pool in this process does not prolong a stall.
+        _stalling = StarvedPool.OnOwnThreadAsync(() =>
+        {
+            while (!_ended.Task.Wait(Period - Stall))
+            {
+                Nodes.ToList().ForEach(static node => node.Pause());
+                _ended.Task.Wait(Stall);
+                Nodes.ToList().ForEach(static node => node.Resume());
+            }
+        });
+        return Task.CompletedTask;
+    }
+}
+
+/// <summary>The link between the holder of the lock and one voter is silent.</summary>
+public sealed class CutLinkProcessTests : HardshipStory
+{
+    private NodeProcess? _cutVoter;
+
+    private protected override bool IsCuttable => true;
+
+    private protected override async Task FocusAsync(NodeProcess holder, NodeProcess voter)
+    {
+        await (_cutVoter is { IsPaused: false } ? _cutVoter.DoAsync("cut 0") : Task.CompletedTask);
+        await Task.WhenAll(holder.DoAsync($"cut {voter.Port}"), voter.DoAsync($"cut {holder.Port}"));
+        _cutVoter = voter;
+    }
+}
+
+/// <summary>The holder of the lock has 3000 writes to the store in progress at all times.</summary>
+public sealed class FloodedProcessTests : HardshipStory
+{
+    private protected override Task FocusAsync(NodeProcess holder, NodeProcess voter) => holder.DoAsync("flood");
+}

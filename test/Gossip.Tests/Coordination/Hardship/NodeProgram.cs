@@ -1,0 +1,113 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Xunit;
+
+namespace Gossip.Tests.Coordination.Hardship;
+
+/// <summary>The program of a <see cref="NodeProcess"/>: one node that obeys lines on its input, and reports on its output. It uses no thread of the pool.</summary>
+public sealed class NodeProgram
+{
+    internal const string Setting = "GOSSIP_TEST_NODE";
+    internal const string LockName = "job";
+
+    private const int FloodWriters = 3000;
+
+    /// <summary>How long the holder's work goes on after its token was cancelled.</summary>
+    internal static readonly TimeSpan WindDown = TimeSpan.FromSeconds(0.3);
+
+    private readonly CuttableLinks _links = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact(Explicit = true)]
+    public async Task Run()
+    {
+        var setting = Environment.GetEnvironmentVariable(Setting);
+        Skipping.Unless(setting is not null, $"It is a part of another test, which sets {Setting}.");
+        var setup = JsonSerializer.Deserialize<NodeSetup>(setting)!;
+        var options = setup.ToOptions();
+        options.Dialer = setup.IsCuttable ? _links : null;
+        await using var node = await GossipNode.StartAsync(options, cancellationToken: Token);
+        Report($"started {node.Id} {node.View.Local.Address.Port}");
+        await StarvedPool.OnOwnThreadAsync(() => Obey(node));
+    }
+
+    private static void Report(string text) => Console.WriteLine($"@{Stopwatch.GetTimestamp()} {text}");
+
+    private static void Hold(GossipNode node)
+    {
+        using var held = node.Locks.TryAcquire(LockName, Timeout.InfiniteTimeSpan)!;
+        using var derived = CancellationTokenSource.CreateLinkedTokenSource(held.Lost);
+        Report($"held {held.Token}");
+        derived.Token.WaitHandle.WaitOne();
+        Report("cancelled");
+        Task.Delay(Timeout.Infinite).Wait(WindDown);
+        Report("ended");
+    }
+
+    /// <summary>Returns at the command "stop", or when the test has ended.</summary>
+    private void Obey(GossipNode node)
+    {
+        StarvedPool? starved = null;
+        Task? flood = null;
+        while (Console.ReadLine()?.Split(' ') is [not "stop" and var command, .. var arguments])
+        {
+            switch (command)
+            {
+                case "hold":
+                    new Thread(() => Hold(node)) { IsBackground = true }.Start();
+                    break;
+                case "starve":
+                    starved ??= new StarvedPool();
+                    break;
+                case "cut":
+                    _links.Cut(int.Parse(arguments[0], CultureInfo.InvariantCulture));
+                    break;
+                case "flood":
+                    flood ??= Task.WhenAll(Enumerable.Range(0, FloodWriters).Select(writer => FloodAsync(node, $"flood/{writer}")));
+                    break;
+            }
+
+            Report($"did {command}");
+        }
+
+        starved?.Dispose(); // an orderly stop runs on the pool
+    }
+
+    private static async Task FloodAsync(GossipNode node, string key)
+    {
+        while (node.State == GossipNodeState.Running)
+        {
+            await ((Task)node.Store.SetAsync(key, "x")).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
+
+/// <summary>The options of a node that a test passes to its process.</summary>
+/// <param name="Key">The encryption key.</param>
+/// <param name="IsCuttable">Whether the node uses only connections, which <see cref="CuttableLinks"/> can cut.</param>
+/// <param name="Seed">The address of the test's own node, or null for that node.</param>
+/// <param name="Directory">The data directory of one of the three first voters, or null for a spare node.</param>
+internal sealed record NodeSetup(string Key, bool IsCuttable, string? Seed = null, string? Directory = null)
+{
+    public static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(5);
+
+    public GossipOptions ToOptions()
+    {
+        var options = new GossipOptions
+        {
+            BindAddress = Node.LocalCluster.AnyPort,
+            EncryptionKeys = { Key },
+            TcpOnly = IsCuttable,
+            Table = Directory is null ? new TableOptions { Founding = TableFounding.Never } : new TableOptions { InitialNodes = 3, DataDirectory = Directory },
+        };
+        (options.Table.LeaseTime, options.Table.Votes) = (LeaseTime, Seed is not null);
+        if (Seed is not null)
+        {
+            options.Seeds.Add(Seed);
+        }
+
+        return options;
+    }
+}
