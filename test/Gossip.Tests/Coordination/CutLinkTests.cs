@@ -1,0 +1,69 @@
+using Gossip.Coordination;
+using Gossip.Simulation.Coordination;
+using Xunit;
+
+namespace Gossip.Tests.Coordination;
+
+/// <summary>One silent link between any two of five nodes, in virtual time. The nodes at its ends keep asking voters to take over.</summary>
+public sealed class CutLinkTests
+{
+    private const int NodeCount = 5;
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    public void No_node_loses_its_lock(int leaseSeconds) => Assert.All(Links(), link =>
+    {
+        var world = CreateWithCut(link, leaseSeconds);
+
+        world.Run(TimeSpan.FromSeconds(30));
+
+        Assert.All(world.Nodes, static node => Assert.Equal(LockUpdateKind.Granted, Assert.Single(node.Updates).News.Kind));
+    });
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    public void Crashed_holder_frees_its_lock_on_time(int leaseSeconds) => Assert.All(Links(), link =>
+    {
+        var world = CreateWithCut(link, leaseSeconds);
+        var holder = world.Nodes.Last(node => !node.Engine.IsVoter && node.Index != link.One);
+        var next = world.Nodes[link.One];
+        Request(next, $"{holder.Index}");
+        world.Run(TimeSpan.FromSeconds(3));
+
+        holder.Kill();
+
+        Assert.True(world.Run(TimeSpan.FromSeconds(leaseSeconds + 2), () => next.Updates.Count(static update => update.News.Kind == LockUpdateKind.Granted) == 2));
+    });
+
+    private static IEnumerable<(int One, int Other)> Links() =>
+        from one in Enumerable.Range(0, NodeCount) from other in Enumerable.Range(0, NodeCount) where one != other select (one, other);
+
+    /// <summary>Each node holds a lock of its own, and writes five times a second.</summary>
+    private static CoordinationWorld CreateWithCut((int One, int Other) link, int leaseSeconds)
+    {
+        var seed = (ulong)((link.One * NodeCount) + link.Other);
+        var world = new CoordinationWorld(new CoordinationSetup { Seed = seed, Nodes = NodeCount, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = true });
+        world.Start();
+        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(static node => !node.Engine.Lineage.IsNone)));
+        world.Nodes.ForEach(static node => Request(node, $"{node.Index}"));
+        Assert.True(world.Run(TimeSpan.FromSeconds(10), () => world.Nodes.TrueForAll(static node => node.Updates.Count > 0)));
+        world.Nodes.ForEach(KeepWriting);
+        world.Run(world.Between(1, 3));
+        world.CutLink(link.One, link.Other);
+        return world;
+
+        void KeepWriting(CoordinationNode node)
+        {
+            if (node.IsUp)
+            {
+                node.Write(new WriteStore([], []), TimeSpan.FromSeconds(10), static _ => { });
+                world.After(world.Between(0.1, 0.3), () => KeepWriting(node));
+            }
+        }
+    }
+
+    private static void Request(CoordinationNode node, string name) =>
+        node.Use((agent, now) => agent.Request(now, name, LockTerms.Exclusive, waits: true, long.MaxValue));
+}
