@@ -101,6 +101,8 @@ internal sealed class CoordinationWorld
         }
     }
 
+    public void CutLink(int one, int other) => _cuts.UnionWith([(one, other), (other, one)]);
+
     public void Heal(int node) => _cuts.RemoveWhere(cut => cut.Item1 == node || cut.Item2 == node);
 
     /// <summary>Sends a message to the process that the node runs at its arrival.</summary>
