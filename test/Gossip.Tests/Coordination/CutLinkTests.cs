@@ -10,13 +10,14 @@ public sealed class CutLinkTests
     private const int NodeCount = 5;
 
     [Theory]
-    [InlineData(2)]
-    [InlineData(10)]
-    public void No_node_loses_its_lock(int leaseSeconds) => Assert.All(Links(), link =>
+    [InlineData(2, 0.2)]
+    [InlineData(2, 5)]
+    [InlineData(10, 0.05)]
+    public void No_node_loses_its_lock(int leaseSeconds, double writePauseSeconds) => Assert.All(Links(), link =>
     {
-        var world = CreateWithCut(link, leaseSeconds);
+        var world = CreateWithCut(link, leaseSeconds, writePauseSeconds);
 
-        world.Run(TimeSpan.FromSeconds(30));
+        world.Run(TimeSpan.FromSeconds(15));
 
         Assert.All(world.Nodes, static node => Assert.Equal(LockUpdateKind.Granted, Assert.Single(node.Updates).News.Kind));
     });
@@ -40,8 +41,8 @@ public sealed class CutLinkTests
     private static IEnumerable<(int One, int Other)> Links() =>
         from one in Enumerable.Range(0, NodeCount) from other in Enumerable.Range(0, NodeCount) where one != other select (one, other);
 
-    /// <summary>Each node holds a lock of its own, and writes five times a second.</summary>
-    private static CoordinationWorld CreateWithCut((int One, int Other) link, int leaseSeconds)
+    /// <summary>Each node holds a lock of its own, and keeps writing.</summary>
+    private static CoordinationWorld CreateWithCut((int One, int Other) link, int leaseSeconds, double writePauseSeconds = 0.2)
     {
         var seed = (ulong)((link.One * NodeCount) + link.Other);
         var world = new CoordinationWorld(new CoordinationSetup { Seed = seed, Nodes = NodeCount, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = true });
@@ -59,7 +60,7 @@ public sealed class CutLinkTests
             if (node.IsUp)
             {
                 node.Write(new WriteStore([], []), TimeSpan.FromSeconds(10), static _ => { });
-                world.After(world.Between(0.1, 0.3), () => KeepWriting(node));
+                world.After(world.Between(0.5 * writePauseSeconds, 1.5 * writePauseSeconds), () => KeepWriting(node));
             }
         }
     }

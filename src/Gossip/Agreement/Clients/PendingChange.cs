@@ -37,4 +37,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     /// <summary>The number of redirects since the last pause or timeout.</summary>
     public int Hops { get; set; }
+
+    /// <summary>The last other node that did not answer this change.</summary>
+    public NodeId Silent { get; set; }
 }

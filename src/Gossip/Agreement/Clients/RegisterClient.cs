@@ -189,6 +189,11 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
                 break;
             case var _ when from != pending.Target:
                 break; // the change has since been sent to another node
+            case Verdict.NotLeader when from == self.Id && answer.Leader.Id == pending.Silent && !pending.Silent.IsNone && pending.Hops++ < MaxHops:
+                // The coordinator is running, but is probably cut off from this node. This node sees none of its ballots, and so cannot outbid it. Another
+                // voter can, and may reach both.
+                Send(now, pending, takeOver: true);
+                break;
             case Verdict.NotLeader when !answer.Leader.Id.IsNone && answer.Leader.Id != from && pending.Hops++ < MaxHops:
                 _leader = answer.Leader.Id;
                 Send(now, pending, takeOver: false);
@@ -235,6 +240,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         {
             if (pending.Target == node && pending.Hops++ < MaxHops)
             {
+                pending.Silent = node;
                 Send(now, pending, takeOver: true);
             }
         }
@@ -383,6 +389,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         if (!pending.IsPausing && !isSlow)
         {
             ForgetLeader(pending.Target);
+            pending.Silent = pending.Target == self.Id ? pending.Silent : pending.Target;
         }
 
         Send(now, pending, pending.TakeOverOnRetry && !isSlow);

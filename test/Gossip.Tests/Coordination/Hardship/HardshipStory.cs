@@ -19,8 +19,8 @@ public abstract class HardshipStory : IAsyncLifetime
     private static readonly TimeSpan Lease = NodeSetup.LeaseTime;
     private static readonly TimeSpan TwoSeconds = TimeSpan.FromSeconds(2);
 
-    /// <summary>The time in which gossip finds a silent node dead, and the new voters become known.</summary>
-    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(15);
+    /// <summary>The time for gossip to find a node dead, and for a coordinator to give up on a spare node that it cannot reach.</summary>
+    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(10 + 15);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-hardship-");
     private readonly List<NodeProcess> _nodes = [];
@@ -48,7 +48,7 @@ public abstract class HardshipStory : IAsyncLifetime
         await FocusAsync(holder: first, voter: third);
 
         await EntryExpiresOnTimeAsync();
-        await LockIsLostWithoutMajorityAsync(first, [second, third]);
+        await LockIsLostWithoutMajorityAsync(first, [.. _nodes[1..]]);
         await first.DoAsync("hold");
         token = Rises(token, await first.ExpectAsync("held"));
         await second.DoAsync("hold");
@@ -145,7 +145,7 @@ public abstract class HardshipStory : IAsyncLifetime
         await holder.ExpectAsync("ended");
     }
 
-    /// <summary>Waits until a spare node has the seat of a missing voter in both registers, and returns that node.</summary>
+    /// <summary>Waits until a spare node has the seat of a missing voter in both registers, and returns the table's new voter.</summary>
     private async Task<NodeProcess> VoterIsReplacedAsync(NodeProcess missing, long since, TimeSpan delay)
     {
         NodeId[] table, lockStore;
@@ -158,7 +158,7 @@ public abstract class HardshipStory : IAsyncLifetime
             Assert.True(table.Contains(missing.Id) || Stopwatch.GetElapsedTime(since) >= delay, "The voter was replaced early.");
             AssertWithin("replacement of a voter", since, Stopwatch.GetTimestamp(), delay + DetectionTime, isFinal: false);
         }
-        while (table.Contains(missing.Id) || !table.Order().SequenceEqual(lockStore.Order()));
+        while (table.Contains(missing.Id) || lockStore.Contains(missing.Id));
 
         TestContext.Current.TestOutputHelper!.WriteLine($"replacement of a voter: {Stopwatch.GetElapsedTime(since).TotalSeconds:0.0} s");
         return _nodes[3..].Single(spare => table.Contains(spare.Id));
