@@ -12,8 +12,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class GossipLeaderServiceCollectionExtensions
 {
     /// <summary>
-    /// Runs a background service on one node of the cluster at a time: the elected leader. Another node takes over within 2 seconds if the leader stops
-    /// cleanly, and within 12 seconds if it crashes. Call this method on every node that may run the service, in addition to
+    /// Runs a background service on one node of the cluster at a time: the elected leader. Another node takes over within 2 seconds of the service's end
+    /// at a clean stop, and within 12 seconds of a crash. Call this method on every node that may run the service, in addition to
     /// <see cref="GossipServiceCollectionExtensions.AddGossip"/> or Orleans' <c>UseGossipClustering</c>.
     /// </summary>
     /// <typeparam name="TService">

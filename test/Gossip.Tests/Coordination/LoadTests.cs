@@ -94,6 +94,33 @@ public sealed class LoadTests
             new Evaluation(value).Run(new Change(new ChangeId(_holder.Self, 2 * Sessions.MaxOutstanding), 1, OperationFormat.Encode(change)), out _);
     }
 
+    /// <summary>The coordinator's machine fails, so no connection closes. The node's many unanswered writes must not make its renewal wait longer.</summary>
+    [Theory]
+    [Long(IsPatient = true)]
+    [InlineData(175)]
+    [InlineData(250)]
+    public void Own_writes_do_not_delay_the_change_of_a_failed_coordinator(int flushMilliseconds) => Assert.All(Enumerable.Range(1, 24), seed =>
+    {
+        var world = new CoordinationWorld(new CoordinationSetup { Seed = (ulong)seed, Users = 0, LeaseTime = TimeSpan.FromSeconds(5) });
+        var holder = world.Nodes[^1];
+        world.Start();
+        holder.Use(static (agent, now) => agent.Request(now, "leader", LockTerms.Exclusive, waits: true, long.MaxValue));
+        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => holder.Updates.Count > 0));
+        world.SlowFlush = TimeSpan.FromMilliseconds(flushMilliseconds);
+        for (var writer = 0; writer < RegisterClient.MaxInFlight; writer++)
+        {
+            KeepWriting();
+        }
+
+        world.Run(TimeSpan.FromSeconds(3 + (0.07 * seed))); // at different times between two renewals
+        world.Nodes.First(static node => node.Engine.IsLeading).Kill();
+        world.Run(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(LockUpdateKind.Granted, Assert.Single(holder.Updates).News.Kind);
+
+        void KeepWriting() => holder.Write(Write(0), TimeSpan.FromMinutes(1), _ => world.After(TimeSpan.Zero, KeepWriting));
+    });
+
     private static WriteStore Write(int size) => new([], [new SetEntry("key", PayloadKind.Bytes, new byte[size])]);
 
     private long Request(string name)

@@ -18,6 +18,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public NodeId Target { get; set; }
 
+    /// <summary>Whether the change goes ahead of all others, as a renewal does.</summary>
+    public bool IsUrgent { get; init; }
+
     public bool IsSent { get; set; }
 
     /// <summary>When the change was last sent.</summary>

@@ -129,7 +129,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     {
         if (isUrgent || body.IsEmpty || (_backlog.Count == 0 && HasRoom))
         {
-            Begin(now, ticket, body, deadline);
+            Begin(now, ticket, body, deadline, isUrgent: isUrgent);
         }
         else
         {
@@ -324,11 +324,12 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         _reads.AwaitConfirmation();
     }
 
-    private void Begin(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, TimeSpan minTimeout = default)
+    private void Begin(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, TimeSpan minTimeout = default, bool isUrgent = false)
     {
         var pending = new PendingChange(new ChangeId(self, ++_sequence), body, ticket, deadline)
         {
             BeganAt = now,
+            IsUrgent = isUrgent,
             AttemptTimeout = TimeSpan.FromTicks(Math.Max(GetInitialTimeout().Ticks, minTimeout.Ticks)),
         };
         _pending.Add(pending.Id.Sequence, pending);
@@ -377,9 +378,17 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     {
         pending.Hops = 0;
 
+        // An urgent change passes all others, so neither their number nor an old answer to one of them explains why it has no answer.
+        if (pending is { IsUrgent: true, IsPausing: false } && pending.Target == Leader && _answeredAt + pending.AttemptTimeout.Ticks > now)
+        {
+            Send(now, pending, takeOver: false);
+            pending.RetryAt = _answeredAt + pending.AttemptTimeout.Ticks;
+            return;
+        }
+
         // The coordinator is probably still working if it has decided other changes since this one was sent, or has just received a burst. The missing answer
         // then means that it is overloaded or that a message was lost, and a takeover would only add to the voters' load.
-        var isSlow = !pending.IsPausing && pending.Target == Leader
+        var isSlow = pending is { IsUrgent: false, IsPausing: false } && pending.Target == Leader
             && (_answeredAt > pending.SentAt || now - pending.SentAt < _pending.Count * SilenceTicksPerChange);
         if (!pending.IsPausing)
         {
