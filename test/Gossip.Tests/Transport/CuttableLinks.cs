@@ -25,6 +25,8 @@ internal sealed class CuttableLinks : IAsyncDisposable
 
     public void Cut(NodeId one, NodeId other) => _cuts[(one, other)] = _cuts[(other, one)] = true;
 
+    public void Heal() => _cuts.Clear();
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();

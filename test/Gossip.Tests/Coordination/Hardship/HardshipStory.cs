@@ -28,7 +28,8 @@ public abstract class HardshipStory : IAsyncLifetime
 
     private protected IReadOnlyList<NodeProcess> Nodes => _nodes;
 
-    private protected virtual bool IsCuttable => false;
+    /// <summary>The relays in front of the nodes, if a link is to be cut.</summary>
+    private protected virtual CuttableLinks? Links => null;
 
     /// <summary>The factor by which the hardship slows the nodes' own time.</summary>
     private protected virtual double Slowdown => 1;
@@ -110,14 +111,14 @@ public abstract class HardshipStory : IAsyncLifetime
 
     private async Task StartAsync()
     {
-        var setup = new NodeSetup(GossipKeys.Generate(), IsCuttable);
+        var setup = new NodeSetup(GossipKeys.Generate(), TcpOnly: Links is not null);
         _observer = await GossipNode.StartAsync(setup.ToOptions(), cancellationToken: Token);
         setup = setup with { Seed = LocalCluster.Address(_observer) };
-        _nodes.AddRange(Enumerable.Range(0, 3).Select(i => new NodeProcess(setup with { Directory = Path.Combine(_directory.FullName, $"{i}") })));
+        _nodes.AddRange(Enumerable.Range(0, 3).Select(i => new NodeProcess(setup with { Directory = Path.Combine(_directory.FullName, $"{i}") }, Links?.Add())));
         await Task.WhenAll(_nodes.Select(static node => node.StartedAsync()));
         await Awaiting.UntilAsync(async () =>
             (await _observer.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter.State == TableAcceptorState.Serving) == 3);
-        _nodes.AddRange([new NodeProcess(setup), new NodeProcess(setup)]);
+        _nodes.AddRange([new NodeProcess(setup, Links?.Add()), new NodeProcess(setup, Links?.Add())]);
         await Task.WhenAll(_nodes[3..].Select(static node => node.StartedAsync()));
     }
 

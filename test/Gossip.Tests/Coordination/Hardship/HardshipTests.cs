@@ -1,3 +1,5 @@
+using Gossip.Tests.Transport;
+
 namespace Gossip.Tests.Coordination.Hardship;
 
 /// <summary>The thread pool of every node runs nothing at all.</summary>
@@ -43,15 +45,19 @@ public sealed class StalledProcessTests : HardshipStory
 /// <summary>The link between the holder of the lock and one voter is silent.</summary>
 public sealed class CutLinkProcessTests : HardshipStory
 {
-    private NodeProcess? _cutVoter;
+    private protected override CuttableLinks Links { get; } = new();
 
-    private protected override bool IsCuttable => true;
-
-    private protected override async Task FocusAsync(NodeProcess holder, NodeProcess voter)
+    public override async ValueTask DisposeAsync()
     {
-        await (_cutVoter is { IsPaused: false } ? _cutVoter.DoAsync("cut 0") : Task.CompletedTask);
-        await Task.WhenAll(holder.DoAsync($"cut {voter.Port}"), voter.DoAsync($"cut {holder.Port}"));
-        _cutVoter = voter;
+        await base.DisposeAsync();
+        await Links.DisposeAsync();
+    }
+
+    private protected override Task FocusAsync(NodeProcess holder, NodeProcess voter)
+    {
+        Links.Heal();
+        Links.Cut(holder.Id, voter.Id);
+        return Task.CompletedTask;
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Threading.Channels;
@@ -17,10 +18,12 @@ internal sealed class NodeProcess : IDisposable
     private readonly Channel<string[]> _answers = Channel.CreateUnbounded<string[]>();
     private readonly Channel<string[]> _lockReports = Channel.CreateUnbounded<string[]>();
     private readonly Lock _gate = new();
+    private readonly CuttableLinks.Relay? _relay;
     private int _pauses;
 
-    public NodeProcess(NodeSetup setup)
+    public NodeProcess(NodeSetup setup, CuttableLinks.Relay? relay)
     {
+        (_relay, setup) = (relay, setup with { Relay = relay?.Address });
         _process = ChildTest.StartWithPipes(typeof(NodeProgram), nameof(NodeProgram.Run), (NodeProgram.Setting, JsonSerializer.Serialize(setup)));
         _process.OutputDataReceived += (_, line) =>
         {
@@ -34,17 +37,14 @@ internal sealed class NodeProcess : IDisposable
 
     public NodeId Id { get; private set; }
 
-    public int Port { get; private set; }
-
     /// <summary>Whether the node has reported something about its lock that the test has not expected yet.</summary>
     public bool HasLockReport => _lockReports.Reader.TryPeek(out _);
-
-    public bool IsPaused => Volatile.Read(ref _pauses) > 0;
 
     public async Task StartedAsync()
     {
         var report = await _answers.NextAsync();
-        (Id, Port) = (NodeId.Parse(report[2]), int.Parse(report[3], CultureInfo.InvariantCulture));
+        Id = NodeId.Parse(report[2]);
+        _relay?.ForwardTo(Id, IPEndPoint.Parse(report[3]));
     }
 
     public async Task DoAsync(string command)

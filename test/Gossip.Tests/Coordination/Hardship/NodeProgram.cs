@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text.Json;
 using Xunit;
 
@@ -16,8 +15,6 @@ public sealed class NodeProgram
     /// <summary>How long the holder's work goes on after its token was cancelled.</summary>
     internal static readonly TimeSpan WindDown = TimeSpan.FromSeconds(0.3);
 
-    private readonly CuttableLinks _links = new();
-
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact(Explicit = true)]
@@ -25,11 +22,8 @@ public sealed class NodeProgram
     {
         var setting = Environment.GetEnvironmentVariable(Setting);
         Skipping.Unless(setting is not null, $"It is a part of another test, which sets {Setting}.");
-        var setup = JsonSerializer.Deserialize<NodeSetup>(setting)!;
-        var options = setup.ToOptions();
-        options.Dialer = setup.IsCuttable ? _links : null;
-        await using var node = await GossipNode.StartAsync(options, cancellationToken: Token);
-        Report($"started {node.Id} {node.View.Local.Address.Port}");
+        await using var node = await GossipNode.StartAsync(JsonSerializer.Deserialize<NodeSetup>(setting)!.ToOptions(), cancellationToken: Token);
+        Report($"started {node.Id} {node.Runtime.Sockets.LocalEndpoint}");
         await StarvedPool.OnOwnThreadAsync(() => Obey(node));
     }
 
@@ -47,11 +41,11 @@ public sealed class NodeProgram
     }
 
     /// <summary>Returns at the command "stop", or when the test has ended.</summary>
-    private void Obey(GossipNode node)
+    private static void Obey(GossipNode node)
     {
         StarvedPool? starved = null;
         Task? flood = null;
-        while (Console.ReadLine()?.Split(' ') is [not "stop" and var command, .. var arguments])
+        while (Console.ReadLine() is not (null or "stop") and var command)
         {
             switch (command)
             {
@@ -60,9 +54,6 @@ public sealed class NodeProgram
                     break;
                 case "starve":
                     starved ??= new StarvedPool();
-                    break;
-                case "cut":
-                    _links.Cut(int.Parse(arguments[0], CultureInfo.InvariantCulture));
                     break;
                 case "flood":
                     flood ??= Task.WhenAll(Enumerable.Range(0, FloodWriters).Select(writer => FloodAsync(node, $"flood/{writer}")));
@@ -86,10 +77,11 @@ public sealed class NodeProgram
 
 /// <summary>The options of a node that a test passes to its process.</summary>
 /// <param name="Key">The encryption key.</param>
-/// <param name="IsCuttable">Whether the node uses only connections, which <see cref="CuttableLinks"/> can cut.</param>
+/// <param name="TcpOnly">Whether the node uses only connections.</param>
 /// <param name="Seed">The address of the test's own node, or null for that node.</param>
 /// <param name="Directory">The data directory of one of the three first voters, or null for a spare node.</param>
-internal sealed record NodeSetup(string Key, bool IsCuttable, string? Seed = null, string? Directory = null)
+/// <param name="Relay">The address at which other nodes reach this one, or null for its own.</param>
+internal sealed record NodeSetup(string Key, bool TcpOnly, string? Seed = null, string? Directory = null, string? Relay = null)
 {
     public static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(5);
 
@@ -99,7 +91,8 @@ internal sealed record NodeSetup(string Key, bool IsCuttable, string? Seed = nul
         {
             BindAddress = Node.LocalCluster.AnyPort,
             EncryptionKeys = { Key },
-            TcpOnly = IsCuttable,
+            TcpOnly = TcpOnly,
+            AdvertiseAddress = Relay,
             Table = Directory is null ? new TableOptions { Founding = TableFounding.Never } : new TableOptions { InitialNodes = 3, DataDirectory = Directory },
         };
         (options.Table.LeaseTime, options.Table.Votes) = (LeaseTime, Seed is not null);
