@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Globalization;
+using Gossip.Agreement;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -6,8 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination.Hardship;
 
 /// <summary>
-/// The promises about time, with five processes that live under one hardship. Three voters have data directories, and two spare nodes have none. A node in
-/// the test's own process looks on.
+/// The promises about time, with processes that live under one hardship. A node in the test's own process looks on.
 /// </summary>
 /// <remarks>
 /// Real time is the subject here. "Not before" is checked exactly. "Within" gets <see cref="Slack"/>, because the machine may be busy: the exact limits are
@@ -36,12 +37,12 @@ public abstract class HardshipStory : IAsyncLifetime
 
     private protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    /// <summary>Three voters have data directories, and two spare nodes have none.</summary>
     [Fact]
     [Long]
-    public async Task Promises_about_time_hold()
+    public async Task Locks_and_voters_keep_their_times()
     {
-        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
-        await StartAsync();
+        await StartAsync(durable: 3, spare: 2, sparesVote: true);
         var (first, second, third) = (_nodes[0], _nodes[1], _nodes[2]);
         await first.DoAsync("hold");
         var token = (await first.ExpectAsync("held")).Token;
@@ -74,6 +75,45 @@ public abstract class HardshipStory : IAsyncLifetime
         await LockIsKeptAsync(second, third);
         Rises(token, await CleanStopHandsOverAsync(second, third));
         await _observer.Store.SetAsync("after", "the planned stop", cancellationToken: Token);
+    }
+
+    /// <summary>Two nodes have data directories. A third one does not vote, and is the far end of the cut link.</summary>
+    [Theory]
+    [Long]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Second_of_two_nodes_takes_over_in_time(bool isKilled)
+    {
+        await StartAsync(durable: 2, spare: 1, sparesVote: false);
+        var voterId = Assert.Single((await _observer.GetTableStatusAsync(Token)).Acceptors).Node;
+        var (voter, other) = _nodes[0].Id == voterId ? (_nodes[0], _nodes[1]) : (_nodes[1], _nodes[0]);
+        await _observer.Store.SetAsync("written", "0", cancellationToken: Token);
+        await BeginAsync();
+        await FocusAsync(holder: voter, voter: _nodes[2]);
+        var (start, lastWrite) = (Stopwatch.GetTimestamp(), 0L);
+        while (Stopwatch.GetElapsedTime(start) < Slack * 2)
+        {
+            await _observer.Store.SetAsync("written", $"{lastWrite = Stopwatch.GetTimestamp()}", cancellationToken: Token);
+            await Task.Delay(20, Token);
+        }
+
+        if (isKilled)
+        {
+            voter.Kill();
+            await other.DoAsync("recover");
+        }
+        else
+        {
+            var stopping = voter.StopAsync();
+            await Awaiting.UntilAsync(async () => (await _observer.GetCoordinationStatusAsync(Token))!.Acceptors.Any(seat => seat.Node == other.Id));
+            AssertWithin("replacement of a stopping voter", lastWrite, Stopwatch.GetTimestamp(), TwoSeconds);
+            await stopping;
+        }
+
+        await Awaiting.UntilAsync(async () => (await _observer.GetCoordinationStatusAsync(Token))!.HasQuorum && _observer.View.Find(voterId)?.IsPresent != true);
+        var kept = long.Parse((await _observer.Store.GetAsync("written", Token))!.ReadText(), CultureInfo.InvariantCulture);
+        AssertWithin("loss of writes", kept, lastWrite, TimeSpan.FromSeconds(1));
+        Assert.True(isKilled || kept == lastWrite, "A planned stop lost a write.");
     }
 
     public ValueTask InitializeAsync() => default;
@@ -109,17 +149,22 @@ public abstract class HardshipStory : IAsyncLifetime
         Assert.False(waiter.HasLockReport, "The waiting node got the lock.");
     }
 
-    private async Task StartAsync()
+    private async Task StartAsync(int durable, int spare, bool sparesVote)
     {
+        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
         var setup = new NodeSetup(GossipKeys.Generate(), TcpOnly: Links is not null);
         _observer = await GossipNode.StartAsync(setup.ToOptions(), cancellationToken: Token);
-        setup = setup with { Seed = LocalCluster.Address(_observer) };
-        _nodes.AddRange(Enumerable.Range(0, 3).Select(i => new NodeProcess(setup with { Directory = Path.Combine(_directory.FullName, $"{i}") }, Links?.Add())));
-        await Task.WhenAll(_nodes.Select(static node => node.StartedAsync()));
-        await Awaiting.UntilAsync(async () =>
-            (await _observer.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter.State == TableAcceptorState.Serving) == 3);
-        _nodes.AddRange([new NodeProcess(setup, Links?.Add()), new NodeProcess(setup, Links?.Add())]);
-        await Task.WhenAll(_nodes[3..].Select(static node => node.StartedAsync()));
+        setup = setup with { Seed = LocalCluster.Address(_observer), InitialNodes = durable };
+        await AddAsync(durable, i => setup with { Votes = true, Directory = Path.Combine(_directory.FullName, $"{i}") });
+        await Awaiting.UntilAsync(async () => (await _observer.GetTableStatusAsync(Token)).Acceptors
+            .Count(static voter => voter.State == TableAcceptorState.Serving) == VoterPolicy.SizeFor(durable));
+        await AddAsync(spare, _ => setup with { Votes = sparesVote });
+
+        Task AddAsync(int count, Func<int, NodeSetup> setupOf)
+        {
+            _nodes.AddRange(Enumerable.Range(0, count).Select(i => new NodeProcess(setupOf(i), Links?.Add())));
+            return Task.WhenAll(_nodes[^count..].Select(static node => node.StartedAsync()));
+        }
     }
 
     private async Task EntryExpiresOnTimeAsync()

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Coordination.Hardship;
@@ -55,6 +56,11 @@ public sealed class NodeProgram
                 case "starve":
                     starved ??= new StarvedPool();
                     break;
+                case "recover":
+                    SpinWait.SpinUntil(() => node.View.Members.Any(static member => member.State == MemberState.Dead));
+                    BlockingCall.Run(() => node.TableRecovery.RecoverAsync());
+                    BlockingCall.Run(() => node.CoordinationRecovery.RecoverAsync());
+                    break;
                 case "flood":
                     flood ??= Task.WhenAll(Enumerable.Range(0, FloodWriters).Select(writer => FloodAsync(node, $"flood/{writer}")));
                     break;
@@ -79,11 +85,16 @@ public sealed class NodeProgram
 /// <param name="Key">The encryption key.</param>
 /// <param name="TcpOnly">Whether the node uses only connections.</param>
 /// <param name="Seed">The address of the test's own node, or null for that node.</param>
-/// <param name="Directory">The data directory of one of the three first voters, or null for a spare node.</param>
+/// <param name="Directory">The data directory of a node that creates the table, or null for a spare node.</param>
 /// <param name="Relay">The address at which other nodes reach this one, or null for its own.</param>
 internal sealed record NodeSetup(string Key, bool TcpOnly, string? Seed = null, string? Directory = null, string? Relay = null)
 {
     public static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>The number of nodes with a data directory.</summary>
+    public int InitialNodes { get; init; }
+
+    public bool Votes { get; init; }
 
     public GossipOptions ToOptions()
     {
@@ -93,9 +104,9 @@ internal sealed record NodeSetup(string Key, bool TcpOnly, string? Seed = null, 
             EncryptionKeys = { Key },
             TcpOnly = TcpOnly,
             AdvertiseAddress = Relay,
-            Table = Directory is null ? new TableOptions { Founding = TableFounding.Never } : new TableOptions { InitialNodes = 3, DataDirectory = Directory },
+            Table = Directory is null ? new TableOptions { Founding = TableFounding.Never } : new TableOptions { InitialNodes = InitialNodes, DataDirectory = Directory },
         };
-        (options.Table.LeaseTime, options.Table.Votes) = (LeaseTime, Seed is not null);
+        (options.Table.LeaseTime, options.Table.Votes) = (LeaseTime, Votes);
         if (Seed is not null)
         {
             options.Seeds.Add(Seed);
