@@ -1,10 +1,11 @@
+using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Simulation.Coordination;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;
 
-/// <summary>One silent link between any two of five nodes, in virtual time. The nodes at its ends keep asking voters to take over.</summary>
+/// <summary>Silent links between five nodes, in virtual time. The nodes at the ends of a link keep asking voters to take over.</summary>
 public sealed class CutLinkTests
 {
     private const int NodeCount = 5;
@@ -36,6 +37,30 @@ public sealed class CutLinkTests
         holder.Kill();
 
         Assert.True(world.Run(TimeSpan.FromSeconds(leaseSeconds + 2), () => next.Updates.Count(static update => update.News.Kind == LockUpdateKind.Granted) == 2));
+    });
+
+    /// <summary>An older write that is still unanswered keeps the voters from forgetting the request. Opening a lease ends the node's other ones.</summary>
+    [Fact]
+    public void Late_copy_of_a_request_for_a_lease_ends_no_lock() => Assert.All(Enumerable.Range(1, 20), static seed =>
+    {
+        var world = new CoordinationWorld(new CoordinationSetup { Seed = (ulong)seed, Users = 0 });
+        var holder = world.Nodes[^1];
+        world.Start();
+        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(static node => !node.Engine.Lineage.IsNone)));
+        world.Cut(holder.Index, hears: true);
+        holder.Write(new WriteStore([], []), TimeSpan.FromMinutes(1), static _ => { });
+        Request(holder, "job");
+        world.Run(TimeSpan.FromSeconds(11));
+        world.Heal(holder.Index);
+        Assert.True(world.Run(TimeSpan.FromSeconds(20), () => holder.Updates.Count > 0));
+
+        var coordinator = world.Nodes.First(static node => node.Engine.IsLeading);
+        var request = new Change(new ChangeId(holder.Self, 2), 1, OperationFormat.Encode(new OpenLease(holder.Self, world.Setup.LeaseTime, "")));
+        coordinator.Engine.OnProposal(coordinator.Clock.Now.Ticks, new Proposal(request, TimeSpan.FromSeconds(10), TakeOver: true, Position.None));
+        coordinator.Use(static (_, _) => { }); // sends the engine's output
+        world.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(LockUpdateKind.Granted, Assert.Single(holder.Updates).News.Kind);
     });
 
     private static IEnumerable<(int One, int Other)> Links() =>

@@ -12,6 +12,12 @@ internal sealed partial class LockAgent
     private static readonly TimeSpan RefusalRetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly LeaseTiming _timing = new(leaseTime);
+    /// <summary>
+    /// How long a request for a lease keeps its identity. A late copy of an earlier request would end the next lease. The voters refuse such a copy only when
+    /// all older changes of this node have ended, which takes up to two minutes.
+    /// </summary>
+    private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(5);
+
     private readonly List<long> _queuedConfirmations = [];
     private readonly List<long> _inFlightConfirmations = [];
     private long _lease;
@@ -78,6 +84,7 @@ internal sealed partial class LockAgent
     public void Abandon(in Moment now)
     {
         EndLease();
+        (_isOpening, _retryOpenAt) = (true, now.Ticks + leaseTime.Ticks); // a new lease of this node would end the old one early
         Update(now);
     }
 
@@ -119,7 +126,7 @@ internal sealed partial class LockAgent
     {
         var (sentAt, watches) = (now, _watches);
         _isOpening = true;
-        Send(now, new OpenLease(self, leaseTime, address, watches), OperationTimeout, (completedAt, result) =>
+        Send(now, new OpenLease(self, leaseTime, address, watches), OpenTimeout, (completedAt, result) =>
         {
             if (result is { Outcome: not CoordinationOutcome.Done })
             {
