@@ -62,8 +62,8 @@ internal sealed class LeaderService<TService>(
                 await ((service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask).WaitAsync(cancellationToken).ConfigureAwait(false);
 
                 // As in any host, a service counts as running until it is stopped, even if ExecuteAsync has returned. The node stays the leader, so that no
-                // other node runs the service again.
-                await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellationToken).ConfigureAwait(false);
+                // other node runs the service again. Unlike a delay, this wait ends without the thread pool.
+                await new TaskCompletionSource().Task.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (Exception e) when (IsInterruption(e) && leadership.IsHeld && !cancellationToken.IsCancellationRequested)
             {

@@ -308,10 +308,14 @@ public sealed partial class GossipNode
         }
     }
 
-    /// <summary>Ends the work that holds locks. Leaders and handlers come first, because their work may need other locks in order to finish.</summary>
+    /// <summary>
+    /// Ends the work that holds locks. Leaders and handlers come first, because they may need locks in order to finish. They get half of the stop timeout
+    /// for that, so that work which watches only a lock's token has time to end too.
+    /// </summary>
     private async Task EndLockWorkAsync(NodeRuntime runtime, Task handlers, CancellationToken cancellationToken)
     {
-        await Task.WhenAll(Locks.EndLeadershipsAsync(), handlers).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(Locks.EndLeadershipsAsync(), handlers).WaitAsync(_options.StopTimeout / 2, _time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await runtime.DrainLocksAsync(cancellationToken).ConfigureAwait(false);
     }
 

@@ -81,17 +81,44 @@ public sealed class LockStopTests
     }
 
     [Fact]
-    public async Task Lock_that_is_in_use_at_a_leave_expires_although_the_node_rejoins()
+    public async Task Leader_that_watches_only_its_lock_has_time_to_end()
     {
         await using var nodes = await CoordinationNodes.StartAsync();
-        await using var node = await StartHolderAsync(nodes, stopTimeout: TimeSpan.FromSeconds(1), leaseTime: TimeSpan.FromSeconds(4));
+        await using var node = await StartHolderAsync(nodes, stopTimeout: TimeSpan.FromSeconds(20), leaseTime: TimeSpan.FromMinutes(5));
+        _ = node.Locks.LeadAsync("job", (leadership, _) => WorkAsync(leadership.Lost), cancellationToken: Token);
+        await _begun.Task.InTime();
+
+        var stopping = node.StopAsync(Token);
+        await _cancelled.Task.InTime();
+        Assert.Null(await nodes[1].Locks.TryAcquireAsync("job", TimeSpan.FromSeconds(0.5), cancellationToken: Token));
+        _mayEnd.SetResult();
+
+        await Task.WhenAll(stopping, nodes[1].Locks.AcquireAsync("job", cancellationToken: Token)).InTime();
+    }
+
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(300, false)]
+    public async Task Lock_that_is_in_use_at_a_leave_lasts_for_its_lease_although_the_node_rejoins(int leaseSeconds, bool expires)
+    {
+        await using var nodes = await CoordinationNodes.StartAsync();
+        await using var node = await StartHolderAsync(nodes, stopTimeout: TimeSpan.FromSeconds(1), leaseTime: TimeSpan.FromSeconds(leaseSeconds));
         var held = await node.Locks.AcquireAsync("job", cancellationToken: Token);
 
         await node.LeaveAsync(Token).InTime();
         await node.JoinAsync([Node.LocalCluster.Address(nodes[0])], Token);
+        var again = node.Locks.AcquireAsync("job", cancellationToken: Token);
 
-        await using var again = await node.Locks.AcquireAsync("job", cancellationToken: Token).InTime();
-        Assert.True(again.Token > held.Token && held.Lost.IsCancellationRequested);
+        if (expires)
+        {
+            await using var second = await again.InTime();
+            Assert.True(second.Token > held.Token);
+        }
+        else
+        {
+            Assert.Null(await nodes[1].Locks.TryAcquireAsync("job", TimeSpan.FromSeconds(2), cancellationToken: Token));
+            Assert.Equal(held.Token, (await nodes[1].Locks.FindAsync("job", Token))?.Token);
+        }
     }
 
     private static Task<GossipNode> StartHolderAsync(CoordinationNodes nodes, TimeSpan stopTimeout, TimeSpan leaseTime, LogLines? log = null)

@@ -28,7 +28,7 @@ public sealed class GossipLock : IAsyncDisposable, IDisposable
     /// Gets a cancellation token that is cancelled when the lock is released or lost. The lock is lost if no majority of the voters (the nodes that keep the
     /// locks) confirms a renewal in time. The token is then cancelled before another node can acquire the lock, unless this process is paused (see
     /// <see cref="IsHeld"/>). The token is also cancelled when the node stops or leaves, which then waits until the lock is disposed. Pass the token to all
-    /// work that needs the lock.
+    /// work that needs the lock. A leader's work should use its own token instead, which a stop cancels sooner.
     /// </summary>
     public CancellationToken Lost => _held.Lost;
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Gossip.Tables;
 
 namespace Gossip.Node;
@@ -30,7 +31,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         _leaseTimers = new LeaseTimers(GetFloor);
         Agreement = hosting.CreateHost(RegisterRole.Coordination, setup with { Maintenance = _leaseTimers }, store, this);
         _locks = new NodeLocks(Agreement, Encode, ObserveVersion, leaseTime, _operationTimeout, _time, hosting.Logger);
-        _cleanupTask = CleanUpWhenEndedAsync();
+        _cleanupTask = Scheduler.For(_time).Start(CleanUpWhenEndedAsync);
         Agreement.Start();
     }
 
@@ -186,7 +187,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// <summary>Marks all locks as lost once the register's processing loop has ended, because nothing renews the lease after that.</summary>
     private async Task CleanUpWhenEndedAsync()
     {
-        await Agreement.Ended.ConfigureAwait(false);
+        await Strand.ResumeCall(Agreement.Ended, CancellationToken.None).ConfigureAwait(false);
         _versions.Complete();
         await _locks.DisposeAsync().ConfigureAwait(false);
     }

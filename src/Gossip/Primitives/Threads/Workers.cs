@@ -2,7 +2,7 @@ namespace Gossip.Primitives;
 
 /// <summary>
 /// The library's own threads, shared by all nodes of the process. Work that keeps a node alive runs here, because the application can fill the thread pool
-/// with items that block. An item never waits behind another one: if all threads are busy, a new one starts. An idle process keeps one thread.
+/// with items that block. No item waits for another one to end: if all threads are busy, a new one starts. An idle process keeps one thread.
 /// </summary>
 internal static class Workers
 {

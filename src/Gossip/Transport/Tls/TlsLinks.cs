@@ -22,6 +22,12 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
     /// </summary>
     private static readonly SslApplicationProtocol Protocol = new("gossip/1");
 
+    /// <summary>
+    /// Limits how many accepted handshakes begin at once. Each reads files and may sign, so a burst of connections would otherwise start hundreds of workers,
+    /// and delay the node's votes.
+    /// </summary>
+    private static readonly SemaphoreSlim Beginning = new(Environment.ProcessorCount);
+
     private readonly TlsCredentialSource _credentials = new(options, logger);
     private readonly CertificateCheck _check = new(options);
 
@@ -112,8 +118,22 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
 
     private sealed class AcceptedOpening(TlsLinks links, Socket socket) : ILinkOpening
     {
-        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) =>
-            links.OpenAsync(new WatchedSocket(socket), isDialled: false, cancellationToken);
+        public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
+        {
+            // The wait is short and ignores the token, so that the handshake below is the only owner of the socket.
+            await Strand.EnterAsync(Beginning, Strand.Current, CancellationToken.None).ConfigureAwait(false);
+            ValueTask<IByteLink> opening;
+            try
+            {
+                opening = links.OpenAsync(new WatchedSocket(socket), isDialled: false, cancellationToken);
+            }
+            finally
+            {
+                Beginning.Release();
+            }
+
+            return await opening.ConfigureAwait(false);
+        }
 
         public void Dispose() => socket.Dispose();
     }
