@@ -41,6 +41,24 @@ public sealed class LockHostingTests
     }
 
     [Fact]
+    public async Task Calls_fail_or_wait_without_a_majority()
+    {
+        await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
+        await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
+        await nodes.Cluster.KillAsync(nodes[2]);
+        await nodes.Cluster.KillAsync(nodes[1]);
+
+        var waiting = nodes[0].Locks.AcquireAsync("job", cancellationToken: Token);
+        var failures = await Task.WhenAll(
+            Assert.ThrowsAsync<CoordinationUnavailableException>(() => nodes[0].Store.SetAsync("color", "red", cancellationToken: Token)),
+            Assert.ThrowsAsync<CoordinationUnavailableException>(() => nodes[0].Store.GetAsync("color", Token)),
+            Assert.ThrowsAsync<CoordinationUnavailableException>(() => nodes[0].Locks.TryAcquireAsync("other", cancellationToken: Token)));
+
+        Assert.Equal([true, false, false], failures.Select(static failure => failure.MayHaveHappened));
+        Assert.False(waiting.IsCompleted);
+    }
+
+    [Fact]
     public async Task Client_takes_a_lock_and_waits_for_one()
     {
         await using var nodes = await CoordinationNodes.StartAsync();

@@ -49,18 +49,21 @@ public abstract class HardshipStory : IAsyncLifetime
         await BeginAsync();
         await FocusAsync(holder: first, voter: third);
 
-        await EntryExpiresOnTimeAsync();
         await LockIsLostWithoutMajorityAsync(first, [.. _nodes[1..]]);
         await first.DoAsync("hold");
         token = Rises(token, await first.ExpectAsync("held"));
         await second.DoAsync("hold");
         await LockIsKeptAsync(first, second);
 
+        // The holder has taken over as the coordinator while all others were paused, unless its own link is cut.
+        var expiring = EntryExpiresOnTimeAsync();
+        await Task.Delay(Lease, Token);
         var killedAt = Stopwatch.GetTimestamp();
         first.Kill();
         var takeover = await second.ExpectAsync("held");
         token = Rises(token, takeover);
         AssertWithin("takeover after a crash", killedAt, takeover.At, Lease + TwoSeconds);
+        await expiring;
 
         var replacing = VoterIsReplacedAsync(first, killedAt, TimeSpan.FromSeconds(60));
         await Task.WhenAny(replacing, Task.Delay(TimeSpan.FromSeconds(45), Token)); // a flood all this time would only slow other tests
@@ -75,6 +78,7 @@ public abstract class HardshipStory : IAsyncLifetime
         await LockIsKeptAsync(second, third);
         Rises(token, await CleanStopHandsOverAsync(second, third));
         await _observer.Store.SetAsync("after", "the planned stop", cancellationToken: Token);
+        Assert.Contains((await _observer.GetTableStatusAsync(Token)).Acceptors, voter => voter.Node == second.Id); // it has a data directory
     }
 
     /// <summary>Two nodes have data directories. A third one does not vote, and is the far end of the cut link.</summary>
@@ -169,7 +173,7 @@ public abstract class HardshipStory : IAsyncLifetime
 
     private async Task EntryExpiresOnTimeAsync()
     {
-        var (timeToLive, before) = (TimeSpan.FromSeconds(3), Stopwatch.GetTimestamp());
+        var (timeToLive, before) = (Lease + TwoSeconds, Stopwatch.GetTimestamp());
         await _observer.Store.SetAsync("session", "ann", new() { TimeToLive = timeToLive }, Token);
         var written = Stopwatch.GetTimestamp();
         while (await _observer.Store.GetAsync("session", Token) is not null)
