@@ -217,9 +217,9 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     /// <summary>Runs a connection on a strand of its own, so that neither a sender nor the accept loop runs its dial or its reader.</summary>
     private Task Run(StreamConnection connection)
     {
-        var running = new Strand().Start(connection.RunAsync);
+        var running = new Strand(options.Scheduler).Start(connection.RunAsync);
         _running.Add(connection, running);
-        _sweep ??= options.Timers.CreateTimer(static table => ((ConnectionTable)table!).Sweep(), this, _sweepPeriod, _sweepPeriod);
+        _sweep ??= options.Scheduler.Time.CreateTimer(static table => ((ConnectionTable)table!).Sweep(), this, _sweepPeriod, _sweepPeriod);
         return running;
     }
 

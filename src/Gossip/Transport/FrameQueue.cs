@@ -42,7 +42,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     private bool _aborted;
 
     /// <summary>The strand on which the writer runs.</summary>
-    public Strand Writer { get; } = new();
+    public Strand Writer { get; init; } = new(Scheduler.OwnThreads);
 
     /// <summary>Copies a frame into the queue if there is room and no other sender waits.</summary>
     /// <param name="packet">The packet.</param>

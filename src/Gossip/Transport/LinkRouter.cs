@@ -48,7 +48,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
         }
 
         // The socket address gets half of the dial timeout, the URL the other half.
-        using var socketTimeout = new CancellationTokenSource(options.DialTimeout / 2, options.Timers);
+        using var socketTimeout = new CancellationTokenSource(options.DialTimeout / 2, options.Scheduler.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(socketTimeout.Token, cancellationToken);
         try
         {

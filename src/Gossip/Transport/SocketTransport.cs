@@ -58,7 +58,7 @@ internal sealed class SocketTransport : ITransport
             _sink = sink;
             _table = new ConnectionTable(sink, _options, Counters);
             var receiving = _datagramLink is null ? Task.CompletedTask : _datagramLink.RunReceiveLoopAsync(sink, _stop.Token);
-            _loops = _listener is null ? receiving : Task.WhenAll(receiving, new Strand().Start(() => AcceptAsync(_listener)));
+            _loops = _listener is null ? receiving : Task.WhenAll(receiving, new Strand(_options.Scheduler).Start(() => AcceptAsync(_listener)));
         }
     }
 
@@ -225,7 +225,7 @@ internal sealed class SocketTransport : ITransport
                     _sink!.OnAcceptFailed(error);
                 }
 
-                await Strand.Current.Resume(Task.Delay(AcceptRetryDelay, _options.Timers), _stop.Token)
+                await Strand.Current(_options.Scheduler).Resume(Task.Delay(AcceptRetryDelay, _options.Scheduler.Time), _stop.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -49,7 +49,7 @@ internal sealed class StreamConnection : ITransportConnection
         _options = table.Options;
         _counters = table.Counters;
         _sink = table.Sink;
-        _queue = new FrameQueue(_options.SendQueueBytes, _options.BulkShareBytes);
+        _queue = new FrameQueue(_options.SendQueueBytes, _options.BulkShareBytes) { Writer = new Strand(_options.Scheduler) };
     }
 
     public long Id { get; }
@@ -177,7 +177,7 @@ internal sealed class StreamConnection : ITransportConnection
     private void Stop()
     {
         _isStopped = true;
-        Scheduler.For(TimeProvider.System).Cancel(_stop);
+        _options.Scheduler.Cancel(_stop);
     }
 
     private async Task RunLinkAsync()
@@ -187,13 +187,13 @@ internal sealed class StreamConnection : ITransportConnection
         {
             var writing = _queue.Writer.Start(() => WriteAsync(link));
             await ReadAsync(link).ConfigureAwait(false);
-            await Strand.Current.Resume(writing, CancellationToken.None).ConfigureAwait(false);
+            await Strand.Current(_options.Scheduler).Resume(writing, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
     private async Task<IByteLink?> OpenAsync()
     {
-        using var timeout = new CancellationTokenSource(IsAccepted ? _options.FirstFrameTimeout : _options.DialTimeout, _options.Timers);
+        using var timeout = new CancellationTokenSource(IsAccepted ? _options.FirstFrameTimeout : _options.DialTimeout, _options.Scheduler.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
         try
         {

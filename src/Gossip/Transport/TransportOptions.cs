@@ -80,6 +80,6 @@ internal sealed record TransportOptions
     /// <summary>The clock for all timeouts.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
-    /// <summary>That clock, with timers that do not wait for the thread pool.</summary>
-    public TimeProvider Timers => Scheduler.For(TimeProvider).Time;
+    /// <summary>Runs the connections and their timeouts.</summary>
+    public Scheduler Scheduler => Scheduler.For(TimeProvider);
 }

@@ -20,7 +20,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     private Memory<byte> _buffer;
     private CancellationToken _cancellation;
     private CancellationTokenRegistration _registration;
-    private Strand _reader = Strand.Current;
+    private Strand _reader = Strand.Current(Scheduler.OwnThreads);
     private SocketError _emptyReadError;
     private int _isEmptyReadPending;
     private int _isWaiting;
@@ -98,7 +98,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         _received.Reset();
-        (_buffer, _cancellation, _reader) = (buffer, cancellationToken, Strand.Current);
+        (_buffer, _cancellation, _reader) = (buffer, cancellationToken, Strand.Current(Scheduler.OwnThreads));
         _registration = cancellationToken.UnsafeRegister(static resume => ((Action)resume!)(), _resume);
         Receive(_mayHaveBytes);
         return new ValueTask<int>(this, _received.Version);
@@ -168,7 +168,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     {
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Watcher.Notify(socket, mode, ready.SetResult);
-        return Strand.Current.Resume(ready.Task, cancellationToken);
+        return Strand.Current(Scheduler.OwnThreads).Resume(ready.Task, cancellationToken);
     }
 
     private static void ThrowIfFailed(SocketError error)

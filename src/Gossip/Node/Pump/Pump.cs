@@ -256,7 +256,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         var hasSlot = false;
         try
         {
-            await Strand.EnterAsync(slots, Strand.Current, cancellationToken).ConfigureAwait(false);
+            await Strand.EnterAsync(slots, Strand.Current(_scheduler), cancellationToken).ConfigureAwait(false);
             hasSlot = true;
             item = PumpItem.FromPacket(connection.Peer, connection.Id, packet.Span); // copied only once the frame has a slot, to bound memory
             await _queue.Writer.WriteAsync(item, cancellationToken).ConfigureAwait(false);

@@ -6,9 +6,9 @@ namespace Gossip.Primitives;
 /// </summary>
 internal sealed class Scheduler
 {
-    private static readonly Scheduler OwnThreads = new(new WatcherTime());
-
     private Scheduler(TimeProvider time) => Time = time;
+
+    public static Scheduler OwnThreads { get; } = new(new WatcherTime());
 
     /// <summary>The clock, for creating timers.</summary>
     public TimeProvider Time { get; }
@@ -30,7 +30,7 @@ internal sealed class Scheduler
     }
 
     /// <summary>Begins an asynchronous method. It stays off the thread pool as long as it awaits only through <see cref="Strand.ResumeCall"/>.</summary>
-    public Task Start(Func<Task> flow) => HasOwnThreads ? new Strand(makesCalls: true).Start(flow) : Task.Run(flow, CancellationToken.None);
+    public Task Start(Func<Task> flow) => HasOwnThreads ? new Strand(this, makesCalls: true).Start(flow) : Task.Run(flow, CancellationToken.None);
 
     /// <summary>Pauses a method that <see cref="Start"/> began.</summary>
     public Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken) =>
@@ -45,7 +45,7 @@ internal sealed class Scheduler
             return;
         }
 
-        Workers.Queue(() =>
+        Workers.Queue(new WorkItem(() =>
         {
             try
             {
@@ -55,6 +55,6 @@ internal sealed class Scheduler
             {
                 // All callbacks have run. No caller could handle what one of them threw.
             }
-        });
+        }));
     }
 }

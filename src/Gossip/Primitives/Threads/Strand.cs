@@ -5,8 +5,9 @@ namespace Gossip.Primitives;
 /// Completing a task on one of the <see cref="Workers"/> is not enough. If that happens while the previous step is still returning through its awaits, .NET
 /// queues the rest of the flow to the thread pool. A strand begins a step only when the previous one has returned.
 /// </remarks>
+/// <param name="scheduler">Runs the steps.</param>
 /// <param name="makesCalls">Whether the flow calls the node's own API, and continues on this strand afterwards. See <see cref="OfCall"/>.</param>
-internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
+internal sealed class Strand(Scheduler scheduler, bool makesCalls = false) : IThreadPoolWorkItem
 {
     [ThreadStatic]
     private static Strand? _current;
@@ -15,9 +16,6 @@ internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
     private readonly Queue<IThreadPoolWorkItem> _steps = [];
     private bool _isBusy;
 
-    /// <summary>The strand of the running flow. A flow that has none gets a new one.</summary>
-    public static Strand Current => _current ?? new Strand();
-
     /// <summary>
     /// The strand on which a call to the node's API continues, or null for the thread pool. Users' asynchronous calls always continue on the pool, even if a
     /// handler makes them on a reader's strand.
@@ -25,6 +23,11 @@ internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
     public static Strand? OfCall => _current is { MakesCalls: true } strand ? strand : null;
 
     private bool MakesCalls => makesCalls;
+
+    private Scheduler Scheduler => scheduler;
+
+    /// <summary>Gets the strand of the running flow. A flow that has none gets a new one.</summary>
+    public static Strand Current(Scheduler scheduler) => _current ?? new Strand(scheduler);
 
     /// <summary>Gets a task to await instead of <paramref name="task"/>, so that the call continues on <see cref="OfCall"/>.</summary>
     public static Task ResumeCall(Task task, CancellationToken cancellationToken) =>
@@ -56,8 +59,9 @@ internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
         }
         catch (OperationCanceledException) when (strand is not null)
         {
-            // On a worker, because the semaphore loses a release that is made inside another one.
-            _ = entering.ContinueWith(_ => Workers.Queue(() => semaphore.Release()), CancellationToken.None, default, Immediately.Instance);
+            // On another thread, because the semaphore loses a release that is made inside another one.
+            var release = new WorkItem(() => semaphore.Release());
+            _ = entering.ContinueWith(_ => strand.Scheduler.Queue(release), CancellationToken.None, TaskContinuationOptions.None, Immediately.Instance);
             throw;
         }
     }
@@ -85,7 +89,7 @@ internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
             _isBusy = true;
         }
 
-        Workers.Queue(this);
+        scheduler.Queue(this);
     }
 
     /// <summary>Runs a step on this thread, or on a worker if another step is still running.</summary>
@@ -157,7 +161,7 @@ internal sealed class Strand(bool makesCalls = false) : IThreadPoolWorkItem
 
             if (hasMore)
             {
-                Workers.Queue(this);
+                scheduler.Queue(this);
             }
         }
     }

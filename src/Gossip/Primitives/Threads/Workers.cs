@@ -31,8 +31,6 @@ internal static class Workers
         Summon();
     }
 
-    public static void Queue(Action action) => Queue(new WorkItem(action));
-
     private static void Summon()
     {
         ManualResetEventSlim? idle = null;

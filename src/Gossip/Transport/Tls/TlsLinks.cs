@@ -121,7 +121,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
         public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
         {
             // The wait is short and ignores the token, so that the handshake below is the only owner of the socket.
-            await Strand.EnterAsync(Beginning, Strand.Current, CancellationToken.None).ConfigureAwait(false);
+            await Strand.EnterAsync(Beginning, Strand.Current(Scheduler.OwnThreads), CancellationToken.None).ConfigureAwait(false);
             ValueTask<IByteLink> opening;
             try
             {

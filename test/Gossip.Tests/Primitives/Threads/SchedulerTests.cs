@@ -89,7 +89,7 @@ public sealed class SchedulerTests
     {
         using var semaphore = new SemaphoreSlim(0);
         using var cancellation = new CancellationTokenSource();
-        var entering = Strand.EnterAsync(semaphore, new Strand(), cancellation.Token);
+        var entering = Strand.EnterAsync(semaphore, new Strand(Own), cancellation.Token);
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => entering);
 
