@@ -1,4 +1,5 @@
 using Gossip.Hosting;
+using Gossip.Primitives;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Medallion.Threading;
@@ -49,6 +50,32 @@ public sealed class StarvedPoolTests
         {
             directory.Delete(recursive: true);
         }
+    }
+
+    [Fact]
+    public async Task Work_that_the_last_thread_of_the_pool_queues_still_runs()
+    {
+        var (exitCode, output) = await ChildTest.RunAsync(typeof(StarvedPoolTests), nameof(Process_with_one_pool_thread), (Setting, "1"));
+        Assert.True(exitCode == 0 && output.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", StringComparison.Ordinal), output);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task Process_with_one_pool_thread()
+    {
+        Skipping.Unless(Environment.GetEnvironmentVariable(Setting) is not null, $"It is a part of another test, which sets {Setting}.");
+        using var ran = new ManualResetEventSlim();
+        Assert.True(await Task.Run(
+            () =>
+            {
+                ThreadPool.GetMaxThreads(out var maxThreads, out _);
+                Assert.True(ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1));
+                ran.Wait(TimeSpan.FromSeconds(0.5), Token); // the pool's other threads notice the cap
+                Scheduler.OwnThreads.Queue(new WorkItem(ran.Set));
+                var hasRun = ran.Wait(Patience, Token);
+                ThreadPool.SetMaxThreads(maxThreads, 1);
+                return hasRun;
+            },
+            Token));
     }
 
     private static void UseWhileStarved(GossipNode[] nodes)

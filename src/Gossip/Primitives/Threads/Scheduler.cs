@@ -19,17 +19,17 @@ internal sealed class Scheduler
 
     public void Queue(IThreadPoolWorkItem item)
     {
-        if (HasOwnThreads)
-        {
-            Workers.Queue(item);
-        }
-        else
+        if (!HasOwnThreads)
         {
             ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
         }
+        else if (!PoolOffer.TryMake(item))
+        {
+            Workers.Queue(item);
+        }
     }
 
-    /// <summary>Begins an asynchronous method. It stays off the thread pool as long as it awaits only through <see cref="Strand.ResumeCall"/>.</summary>
+    /// <summary>Begins an asynchronous method. It does not depend on the pool as long as it awaits only through <see cref="Strand.ResumeCall"/>.</summary>
     public Task Start(Func<Task> flow) => HasOwnThreads ? new Strand(this, makesCalls: true).Start(flow) : Task.Run(flow, CancellationToken.None);
 
     /// <summary>Pauses a method that <see cref="Start"/> began.</summary>

@@ -55,17 +55,17 @@ public sealed class SchedulerTests
 
     /// <summary>Each task completes while the flow is still returning through its awaits, which is when .NET turns to the thread pool.</summary>
     [Fact]
-    public async Task Flow_never_continues_on_the_pool()
+    public async Task Flow_on_a_worker_never_continues_on_the_pool()
     {
         var stepsOnPool = 0;
-        await Own.Start(async () =>
+        await StarvedPool.OnOwnThreadAsync(() => BlockingCall.Run(async () =>
         {
             for (var i = 0; i < 5000 && stepsOnPool == 0; i++)
             {
                 await NestedAsync(depth: 8).ConfigureAwait(false);
                 stepsOnPool += Thread.CurrentThread.IsThreadPoolThread ? 1 : 0;
             }
-        }).InTime();
+        })).InTime();
 
         Assert.Equal(0, stepsOnPool);
 
