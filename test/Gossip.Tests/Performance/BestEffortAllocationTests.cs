@@ -44,7 +44,7 @@ public sealed class BestEffortAllocationTests
         Receive(WarmUp);
 
         var onReader = Allocations.LeastOf(() => Receive(Messages));
-        var everywhere = Allocations.LeastOfProcess(() => Receive(Messages));
+        var everywhere = Allocations.LeastOfProcess(() => Receive(Messages), onReader + Noise);
 
         Report("taken by the reader", onReader);
         Report("taken and handled", everywhere);
@@ -76,7 +76,7 @@ public sealed class BestEffortAllocationTests
         SendAndAwait(WarmUp);
 
         var onSender = Allocations.LeastOf(() => SendAndAwait(Messages));
-        var everywhere = Allocations.LeastOfProcess(() => SendAndAwait(Messages));
+        var everywhere = Allocations.LeastOfProcess(() => SendAndAwait(Messages), (Messages * HandedOver(new QuietHost().Types)) + Noise);
 
         Report("sent", onSender);
         Report("sent, taken and handled", everywhere);
@@ -108,7 +108,7 @@ public sealed class BestEffortAllocationTests
         var sent = 0;
         SendAndAwait();
 
-        Assert.InRange(Allocations.LeastOfProcess(SendAndAwait), 0, Noise);
+        Assert.InRange(Allocations.LeastOfProcess(SendAndAwait, Noise), 0, Noise);
 
         void SendAndAwait()
         {
