@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Primitives;
 
 namespace Gossip.Agreement;
@@ -34,25 +33,12 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// </summary>
     private const int ProbeDeadlineFactor = 4;
 
-    /// <summary>
-    /// The minimum time from the last answer to the next probe, as a multiple of the average duration of a round. It keeps probes from saturating slow disks.
-    /// </summary>
-    private const int RoundsBetweenProbes = 16;
-
-    /// <summary>
-    /// How long the coordinator may stay silent, per pending change, before another voter is asked to take over. The limit grows with the number of changes,
-    /// because a burst of hundreds can take a second on a busy CPU.
-    /// </summary>
-    private static readonly long SilenceTicksPerChange = TimeSpan.FromMilliseconds(4).Ticks;
-
     private readonly SortedDictionary<ulong, PendingChange> _pending = [];
     private readonly ClientReads _reads = new(self.Id, timing, outbox);
     private readonly ChangeBacklog _backlog = new();
+    private readonly CoordinatorGuess _coordinator = new(timing);
     private int _pendingBytes;
     private ulong _sequence;
-    private NodeId _leader;
-    private long _answeredAt;
-    private long _averageDuration;
 
     public RegisterId Register { get; private set; }
 
@@ -65,9 +51,6 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     public Ballot KnownBallot => _reads.KnownBallot;
 
     public int WaitingCount => _pending.Count + _backlog.Count + _reads.WaitingCount;
-
-    /// <summary>The node to which a change would be sent. None while no configuration is known.</summary>
-    private NodeId Leader => !_leader.IsNone || Configuration is null ? _leader : Configuration.Acceptors[0].Node;
 
     public long NextDeadline
     {
@@ -103,7 +86,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
 
         (Register, Configuration) = (register, configuration);
-        _leader = default;
+        _coordinator.Node = default;
         foreach (var pending in _pending.Values)
         {
             Send(now, pending, takeOver: false);
@@ -143,9 +126,9 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// </summary>
     public void Probe(long now, long ticket, NodeId coordinator)
     {
-        if (now - _answeredAt >= RoundsBetweenProbes * _averageDuration && _pending.Values.All(pending => pending.Ticket != ticket))
+        if (_coordinator.MayProbe(now) && _pending.Values.All(pending => pending.Ticket != ticket))
         {
-            _leader = coordinator;
+            _coordinator.Node = coordinator;
             Begin(now, ticket, default, now + (ProbeDeadlineFactor * timing.TimeoutMax.Ticks), timing.ProbeTimeout);
         }
     }
@@ -173,7 +156,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         switch (answer.Verdict)
         {
             case Verdict.Decided:
-                (_leader, _answeredAt) = (from, now);
+                _coordinator.OnAnswer(now, from);
                 CompleteWithAnswer(now, pending, ClientStatus.Done, answer);
                 break;
             case Verdict.Stale:
@@ -184,7 +167,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
                 CompleteWithAnswer(now, pending, ClientStatus.Forgotten, answer);
                 break;
             case Verdict.NeedsSerial when pending.After == Proposal.NoSerial:
-                (_leader, _answeredAt) = (from, now);
+                _coordinator.OnAnswer(now, from);
                 Send(now, pending, takeOver: false);
                 break;
             case var _ when from != pending.Target:
@@ -195,11 +178,11 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
                 Send(now, pending, takeOver: true);
                 break;
             case Verdict.NotLeader when !answer.Leader.Id.IsNone && answer.Leader.Id != from && pending.Hops++ < MaxHops:
-                _leader = answer.Leader.Id;
+                _coordinator.Node = answer.Leader.Id;
                 Send(now, pending, takeOver: false);
                 break;
             case Verdict.NotLeader or Verdict.NoRegister:
-                ForgetLeader(from);
+                _coordinator.Forget(from);
                 Pause(now, pending, takeOverOnRetry: true); // there is no coordinator, so the next voter should take over
                 break;
             case Verdict.Busy:
@@ -235,7 +218,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>Handles a node that cannot be reached. Changes that were sent to that node are resent to the next voter.</summary>
     public void OnUnreachable(long now, NodeId node)
     {
-        ForgetLeader(node);
+        _coordinator.Forget(node);
         foreach (var pending in _pending.Values)
         {
             if (pending.Target == node && pending.Hops++ < MaxHops)
@@ -299,7 +282,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         while (_backlog.NextDeadline <= now)
         {
             var late = _backlog.TakeNextDue();
-            outbox.Results.Add(new ClientResult(late.Ticket, ClientStatus.NotSent, WasBusy: _answeredAt > late.RequestedAt + ((now - late.RequestedAt) / 2)));
+            var wasBusy = _coordinator.AnsweredAt > late.RequestedAt + ((now - late.RequestedAt) / 2);
+            outbox.Results.Add(new ClientResult(late.Ticket, ClientStatus.NotSent, WasBusy: wasBusy));
         }
 
         while (_backlog.Count > 0 && HasRoom)
@@ -330,23 +314,16 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         {
             BeganAt = now,
             IsUrgent = isUrgent,
-            AttemptTimeout = TimeSpan.FromTicks(Math.Max(GetInitialTimeout().Ticks, minTimeout.Ticks)),
+            AttemptTimeout = TimeSpan.FromTicks(Math.Max(_coordinator.InitialTimeout.Ticks, minTimeout.Ticks)),
         };
         _pending.Add(pending.Id.Sequence, pending);
         _pendingBytes += body.Length;
         Send(now, pending, takeOver: false);
     }
 
-    /// <summary>
-    /// Gets the initial timeout of a change, which grows with the average duration of a change. With a fixed timeout, overloaded voters would be asked to
-    /// take over again and again, which would add to their load.
-    /// </summary>
-    private TimeSpan GetInitialTimeout() =>
-        TimeSpan.FromTicks(Math.Clamp(2 * _averageDuration, timing.Timeout.Ticks, Math.Max(timing.Timeout.Ticks, timing.TimeoutMax.Ticks)));
-
     private void CompleteWithAnswer(long now, PendingChange pending, ClientStatus status, ProposalAnswer answer)
     {
-        _averageDuration += (now - pending.BeganAt - _averageDuration) / 8; // a moving average, as for the round-trip time in RFC 6298
+        _coordinator.OnCompleted(now - pending.BeganAt);
         Complete(pending, status, answer.Result);
         if (pending.Ticket == 0)
         {
@@ -377,19 +354,14 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     private void Retry(long now, PendingChange pending)
     {
         pending.Hops = 0;
-
-        // An urgent change passes all others, so neither their number nor an old answer to one of them explains why it has no answer.
-        if (pending is { IsUrgent: true, IsPausing: false } && pending.Target == Leader && _answeredAt + pending.AttemptTimeout.Ticks > now)
+        var isSlow = !pending.IsPausing && _coordinator.IsOnlySlow(now, pending, _pending.Count, Configuration);
+        if (isSlow && pending.IsUrgent)
         {
             Send(now, pending, takeOver: false);
-            pending.RetryAt = _answeredAt + pending.AttemptTimeout.Ticks;
+            pending.RetryAt = _coordinator.AnsweredAt + pending.AttemptTimeout.Ticks; // without a longer timeout, because a lease is running out
             return;
         }
 
-        // The coordinator is probably still working if it has decided other changes since this one was sent, or has just received a burst. The missing answer
-        // then means that it is overloaded or that a message was lost, and a takeover would only add to the voters' load.
-        var isSlow = pending is { IsUrgent: false, IsPausing: false } && pending.Target == Leader
-            && (_answeredAt > pending.SentAt || now - pending.SentAt < _pending.Count * SilenceTicksPerChange);
         if (!pending.IsPausing)
         {
             pending.AttemptTimeout = TimeSpan.FromTicks(Math.Min(pending.AttemptTimeout.Ticks * 2, timing.TimeoutMax.Ticks));
@@ -397,7 +369,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
         if (!pending.IsPausing && !isSlow)
         {
-            ForgetLeader(pending.Target);
+            _coordinator.Forget(pending.Target);
             pending.Silent = pending.Target == self.Id ? pending.Silent : pending.Target;
         }
 
@@ -419,7 +391,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             return;
         }
 
-        pending.Target = ChooseTarget(pending, takeOver);
+        pending.Target = _coordinator.ChooseTarget(Configuration, pending.Target, takeOver);
         (pending.IsSent, pending.SentAt) = (true, now);
         pending.IsPausing = false;
         pending.TakeOverOnRetry = true;
@@ -429,37 +401,5 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         var remaining = TimeSpan.FromTicks(pending.Deadline - now);
         var registerId = Register.Epoch > 0 ? Register.Id : Guid.Empty;
         outbox.Proposals.Add((pending.Target, new Proposal(change, remaining, takeOver, Known?.Position ?? Position.None, registerId, pending.After)));
-    }
-
-    private void ForgetLeader(NodeId node)
-    {
-        if (_leader == node)
-        {
-            _leader = default;
-        }
-    }
-
-    /// <summary>
-    /// Chooses the node to send a change to: normally the presumed coordinator. With <paramref name="takeOver"/>, chooses the voter after the one that was
-    /// asked last, so that all voters are tried in turn.
-    /// </summary>
-    private NodeId ChooseTarget(PendingChange pending, bool takeOver)
-    {
-        ImmutableArray<AcceptorId> voters = Configuration!.Acceptors;
-        if (!takeOver && !_leader.IsNone)
-        {
-            return _leader;
-        }
-
-        var last = takeOver ? pending.Target : default;
-        for (var i = 0; i < voters.Length; i++)
-        {
-            if (voters[i].Node == last)
-            {
-                return voters[(i + 1) % voters.Length].Node;
-            }
-        }
-
-        return voters[0].Node;
     }
 }
