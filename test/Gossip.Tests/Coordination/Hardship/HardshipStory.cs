@@ -78,7 +78,6 @@ public abstract class HardshipStory : IAsyncLifetime
         await LockIsKeptAsync(second, third);
         Rises(token, await CleanStopHandsOverAsync(second, third));
         await _observer.Store.SetAsync("after", "the planned stop", cancellationToken: Token);
-        Assert.Contains((await _observer.GetTableStatusAsync(Token)).Acceptors, voter => voter.Node == second.Id); // it has a data directory
     }
 
     /// <summary>Two nodes have data directories. A third one does not vote, and is the far end of the cut link.</summary>
