@@ -23,11 +23,12 @@ internal sealed class SiloCluster : IAsyncDisposable
     private readonly Action<GossipClusteringOptions>? _configure;
     private readonly Action<IClientBuilder>? _configureClient;
     private readonly int[] _seeds = FreePorts.Find(Seeds);
+    private readonly KeptPorts _siloPorts = new();
 
     private SiloCluster(short silos, Action<ISiloBuilder>? configureSilo, Action<GossipClusteringOptions>? configure, Action<IClientBuilder>? configureClient)
     {
         (_configureSilo, _configure, _configureClient) = (configureSilo, configure, configureClient);
-        var builder = new TestClusterBuilder(silos);
+        var builder = new TestClusterBuilder(silos) { PortAllocator = _siloPorts };
         builder.Options.UseTestClusterMembership = false;
         builder.Options.ConfigureFileLogging = false;
         var id = $"{Guid.NewGuid()}";
@@ -107,6 +108,30 @@ internal sealed class SiloCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Takes the ports of silos and gateways from <see cref="FreePorts"/>, like all other ports of tests. Orleans' test silos talk in memory and never bind
+    /// theirs. With Orleans' own allocator another test could find such a port free, and a silo that starts later would refuse it.
+    /// </summary>
+    private sealed class KeptPorts : ITestClusterPortAllocator
+    {
+        public ConcurrentBag<(int Silo, int Gateway)> Pairs { get; } = [];
+
+        public (int, int) AllocateConsecutivePortPairs(int numPorts)
+        {
+            var (silo, gateway) = (FreePorts.FindConsecutive(numPorts), FreePorts.FindConsecutive(numPorts));
+            for (var i = 0; i < numPorts; i++)
+            {
+                Pairs.Add((silo + i, gateway + i));
+            }
+
+            return (silo, gateway);
+        }
+
+        public void Dispose()
+        {
+        }
+    }
+
     private sealed class Configurator : ISiloConfigurator, IClientBuilderConfigurator
     {
         public void Configure(ISiloBuilder siloBuilder)
@@ -114,6 +139,7 @@ internal sealed class SiloCluster : IAsyncDisposable
             var cluster = Clusters[siloBuilder.Configuration[Property]!];
             siloBuilder.UseGossipClustering(options => options.Configure<IOptions<EndpointOptions>>((target, endpoints) =>
             {
+                Assert.Contains((endpoints.Value.SiloPort, endpoints.Value.GatewayPort), cluster._siloPorts.Pairs);
                 cluster.Configure(target);
                 target.BindAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{cluster.PortOf(endpoints.Value.SiloPort)}");
                 cluster._configure?.Invoke(target);
