@@ -1,3 +1,9 @@
+using Gossip.Bench.Agents;
+using Gossip.Bench.Codecs;
+using Gossip.Bench.Measurements;
+using Gossip.Bench.Messages;
+using Gossip.Bench.Reports;
+using Gossip.Bench.Tables;
 // Measures the library beside other systems on one machine: serf for membership, etcd for the table and locks, NATS for messages. It prints a
 // table. The option --json of membership also writes the results to a file, and the command report prints such files.
 //
@@ -8,12 +14,6 @@
 //
 // The exit code is 0 even when a target is missed, 1 when a measurement failed, and 2 when the arguments are invalid.
 
-using Gossip.Bench.Agents;
-using Gossip.Bench.Codecs;
-using Gossip.Bench.Measurements;
-using Gossip.Bench.Messages;
-using Gossip.Bench.Reports;
-using Gossip.Bench.Tables;
 
 namespace Gossip.Bench;
 

@@ -1,5 +1,6 @@
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -20,7 +21,7 @@ public sealed partial class GossipMessaging
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
     private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly IMessagingHost _host;
+    private readonly INodeContext _host;
     private readonly MessageTypeRegistry _types;
     private readonly HandlerTable _handlers = new();
     private readonly InboundPipeline _pipeline = new();
@@ -39,7 +40,7 @@ public sealed partial class GossipMessaging
     private volatile bool _stopping;
     private volatile bool _stopped;
 
-    internal GossipMessaging(IMessagingHost host, MessageTypeRegistry types, MessagingOptions options)
+    internal GossipMessaging(INodeContext host, MessageTypeRegistry types, MessagingOptions options)
     {
         options.Validate();
         _host = host;

@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Topics;
 
 namespace Gossip.Messaging;
 
@@ -19,7 +21,7 @@ internal sealed class MessagingInstruments
     private static readonly InstrumentAdvice<long> Sizes =
         new() { HistogramBucketBoundaries = [64, 256, 1024, 4096, 16384, 65536, 262144, 1048576, 4194304, 33554432] };
 
-    private readonly IMessagingHost _host;
+    private readonly INodeContext _host;
     private readonly Histogram<double> _operations;
     private readonly Histogram<double> _handlers;
     private readonly Histogram<long> _sizes;
@@ -27,7 +29,7 @@ internal sealed class MessagingInstruments
     private readonly LabelSet<string> _topics = new(static topic => UntrustedText.Clean(topic));
     private string? _node;
 
-    public MessagingInstruments(Meter meter, IMessagingHost host, MessageTypeRegistry types)
+    public MessagingInstruments(Meter meter, INodeContext host, MessageTypeRegistry types)
     {
         _host = host;
         _types = new LabelSet<int>(

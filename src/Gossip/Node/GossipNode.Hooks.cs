@@ -1,4 +1,4 @@
-using Gossip.Node;
+using Gossip.Runtime;
 
 namespace Gossip;
 

@@ -2,6 +2,8 @@ using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Agreement;
 using Gossip.Node;
+using Gossip.Registers;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 

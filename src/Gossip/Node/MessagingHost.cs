@@ -1,12 +1,13 @@
 using Gossip.Engine;
 using Gossip.Messaging;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node;
 
 /// <summary>Gives the messaging layer access to the node. Handlers can be added before the node starts, so most properties are resolved on each use.</summary>
-internal sealed class MessagingHost(GossipNode node, TimeProvider time, ILogger logger) : IMessagingHost, IBroadcastLink
+internal sealed class MessagingHost(GossipNode node, TimeProvider time, ILogger logger) : INodeContext, IBroadcastLink
 {
     /// <summary>The delay before a broadcast is retried if the engine's queue is full.</summary>
     private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(20);
@@ -25,7 +26,7 @@ internal sealed class MessagingHost(GossipNode node, TimeProvider time, ILogger 
 
     public IClientLinks Clients => node.Runtime.Pump.Links;
 
-    public IMessagingHooks Hooks => node.Hooks;
+    public INodeHooks Hooks => node.Hooks;
 
     public MessagingInstruments Instruments => node.Metrics.Messages;
 

@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Runtime;
 
 namespace Gossip.Node;
 

@@ -1,5 +1,6 @@
 using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Node;
 

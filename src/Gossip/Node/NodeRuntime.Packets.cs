@@ -1,6 +1,7 @@
 using System.Net.Sockets;
-using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 

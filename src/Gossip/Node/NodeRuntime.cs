@@ -1,7 +1,11 @@
+using Gossip.Coordination;
 using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
 using Gossip.Security;
+using Gossip.Tables;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 

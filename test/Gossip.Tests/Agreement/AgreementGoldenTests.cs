@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Gossip.Agreement;
+using Gossip.Registers;
 using Gossip.Tables;
 using Gossip.Wire;
 using Xunit;

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Gossip.Agreement;
 using Gossip.Messaging;
+using Gossip.Registers;
+using Gossip.Streams;
 using Gossip.Tables;
 using Gossip.Tests.Agreement;
 using Gossip.Tests.Wire;

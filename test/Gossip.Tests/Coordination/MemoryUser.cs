@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Coordination;
-using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Tests.Coordination;
 

@@ -1,6 +1,6 @@
 using Gossip.Agreement;
-using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Registers;
 using Gossip.Tables;
 using Gossip.Tests.Wire;
 using Gossip.Wire;

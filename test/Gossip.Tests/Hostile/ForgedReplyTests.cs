@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Registers;
 using Gossip.Tests.Agreement;
 using Gossip.Wire;
 using Xunit;

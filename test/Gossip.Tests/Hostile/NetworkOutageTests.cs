@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Gossip.Engine;
-using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;

@@ -5,9 +5,10 @@ using System.Text.RegularExpressions;
 using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Messaging;
-using Gossip.Node;
+using Gossip.Runtime;
 using Gossip.Tables;
 using Gossip.Tests.Wire;
+using Gossip.Topics;
 using Gossip.Transport;
 using Xunit;
 

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Engine;
 using Gossip.Messaging;
-using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -12,7 +12,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>The messaging of a node, without its other parts.</summary>
-internal sealed class TestNode : IMessagingHost, ITransport, IBroadcastLink, IClientLinks
+internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClientLinks
 {
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _deferred = new();
     private readonly TestNetwork _network;

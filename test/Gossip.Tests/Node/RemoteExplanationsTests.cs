@@ -1,5 +1,5 @@
 using System.Net;
-using Gossip.Node;
+using Gossip.Operations;
 using Gossip.Tests.Transport;
 using Xunit;
 

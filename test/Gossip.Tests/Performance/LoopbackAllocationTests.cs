@@ -1,6 +1,6 @@
 using Gossip.Engine;
-using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Security;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Node;

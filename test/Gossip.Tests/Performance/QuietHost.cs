@@ -1,5 +1,6 @@
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Tests.Engine;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -9,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Tests.Performance;
 
 /// <summary>A node that is nothing but its messaging, with one peer, and a network that swallows everything and allocates nothing.</summary>
-internal sealed class QuietHost : IMessagingHost, ITransport, IBroadcastLink, IClientLinks
+internal sealed class QuietHost : INodeContext, ITransport, IBroadcastLink, IClientLinks
 {
     public static readonly NodeInstance Peer = TestNodes.Instance('p');
 

@@ -1,6 +1,6 @@
-using Gossip.Messaging;
 using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Streams;
 using Gossip.Tests.Messaging;
 using Xunit;
 

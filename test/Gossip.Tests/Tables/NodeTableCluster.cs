@@ -1,5 +1,5 @@
 using Gossip.Agreement;
-using Gossip.Node;
+using Gossip.Registers;
 using Gossip.Tables;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.Net;
-using Gossip.Agreement;
 using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Streams;
 using Gossip.Tests.Engine;
 using Gossip.Wire;
 using Xunit;

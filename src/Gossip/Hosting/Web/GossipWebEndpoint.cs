@@ -1,7 +1,7 @@
 using System.Net;
 using Gossip.Hosting;
-using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

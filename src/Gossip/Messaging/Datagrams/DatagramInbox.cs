@@ -1,4 +1,5 @@
 using System.Buffers;
+using Gossip.Runtime;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
@@ -11,7 +12,7 @@ namespace Gossip.Messaging;
 /// inline handlers (<c>HandleInline</c>), which run on the reading thread only for reliable messages. Messages for inline handlers wait in a bounded queue, and
 /// one pool thread runs the handlers.
 /// </remarks>
-internal sealed class DatagramInbox(IMessagingHost host, MessageIntake intake, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
+internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
     : IThreadPoolWorkItem
 {
     /// <summary>The size limit of the queue in bytes. It is about the size of the socket's receive buffer. Messages that do not fit are dropped.</summary>

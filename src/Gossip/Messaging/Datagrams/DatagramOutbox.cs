@@ -1,4 +1,5 @@
 using System.Buffers;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
@@ -6,7 +7,7 @@ namespace Gossip.Messaging;
 /// Sends best-effort messages to one node as datagrams. The caller's thread sends the first message of a burst at once. Later messages are collected into a
 /// batch, which a pool thread sends as soon as it gets a core. If the batch is full, the caller's thread sends it. Thread-safe.
 /// </summary>
-internal sealed class DatagramOutbox(IMessagingHost host, NodeInstance target, MessagingCounters counters) : IThreadPoolWorkItem
+internal sealed class DatagramOutbox(INodeContext host, NodeInstance target, MessagingCounters counters) : IThreadPoolWorkItem
 {
     private readonly Lock _sendLock = new(); // keeps the batches in order; taken before _gate
     private readonly Lock _gate = new();

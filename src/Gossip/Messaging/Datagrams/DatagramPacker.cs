@@ -1,4 +1,5 @@
 using System.Buffers;
+using Gossip.Runtime;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
@@ -13,7 +14,7 @@ namespace Gossip.Messaging;
 /// <param name="host">The sending node.</param>
 /// <param name="target">The receiving node.</param>
 /// <param name="lastNumber">The last sequence number already used. Datagrams and messages are both numbered from the next number.</param>
-internal sealed class DatagramPacker(IMessagingHost host, NodeInstance target, ulong lastNumber = 0)
+internal sealed class DatagramPacker(INodeContext host, NodeInstance target, ulong lastNumber = 0)
 {
     /// <summary>The size limit of a batch in bytes. With the bytes that encryption adds, a batch still fits one IP packet, as Linux requires.</summary>
     private const int MaxBytes = 60 * 1024;

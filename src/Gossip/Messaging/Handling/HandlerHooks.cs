@@ -1,14 +1,16 @@
+using Gossip.Runtime;
+
 namespace Gossip.Messaging;
 
 /// <summary>Publishes <see cref="HandlerStarted"/> and <see cref="HandlerEnded"/> around a handler and its middleware.</summary>
 internal static class HandlerHooks
 {
     public static ValueTask<MessagePayload> RunAsync(
-        this IMessagingHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run) =>
+        this INodeHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run) =>
         hooks.WantsHandlers ? RunWithEventsAsync(hooks, time, context, run) : run();
 
     private static async ValueTask<MessagePayload> RunWithEventsAsync(
-        IMessagingHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run)
+        INodeHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run)
     {
         Exception? error = null;
         var start = time.GetTimestamp();

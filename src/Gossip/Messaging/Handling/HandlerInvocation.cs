@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
 /// <summary>Runs a handler, and turns its result or exception into an answer (an acknowledgement, a reply or an error) for the sender.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The token source has no timer to release, and handlers that outlive the node still use its token.")]
 internal sealed class HandlerInvocation(
-    IMessagingHost host,
+    INodeContext host,
     HandlerTable handlers,
     InboundPipeline pipeline,
     PayloadCompression compression,

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Topics;
 
 namespace Gossip.Messaging;
 

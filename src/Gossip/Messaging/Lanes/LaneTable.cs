@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Engine;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -12,7 +13,7 @@ namespace Gossip.Messaging;
 /// A lane is an ordered, acknowledged sequence of frames to one node. A call is a message or request that awaits its outcome. Each call takes one of the
 /// <c>MaxPending</c> slots.
 /// </remarks>
-internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
+internal sealed class LaneTable(INodeContext host, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
@@ -33,7 +34,7 @@ internal sealed class LaneTable(IMessagingHost host, MessagingCounters counters,
     /// <summary>Handles the received messages. Set once, before the first packet.</summary>
     public MessageIntake Intake { get; set; } = null!;
 
-    public IMessagingHost Host => host;
+    public INodeContext Host => host;
 
     public MessagingCounters Counters => counters;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using Gossip.Engine;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -12,7 +13,7 @@ namespace Gossip.Messaging;
 /// <see cref="Send(bool)"/>. Thread-safe.
 /// </summary>
 internal sealed class AnswerOutbox(
-    IMessagingHost host, DeliveryWindows windows, BackgroundWorkTracker backgroundWork, NodeInstance to, ITransportConnection connection)
+    INodeContext host, DeliveryWindows windows, BackgroundWorkTracker backgroundWork, NodeInstance to, ITransportConnection connection)
         : AnswerPath, IThreadPoolWorkItem
 {
     /// <summary>The size of a packet that several answers share, in bytes.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -7,7 +8,7 @@ namespace Gossip.Messaging;
 /// Receives reliable messages, requests and answers in the format of version 0.1. In that format, each message carries its own target and sequence number.
 /// </summary>
 internal sealed class LegacyReceiver(
-    IMessagingHost host,
+    INodeContext host,
     DeliveryWindows windows,
     HandlerDispatcher dispatcher,
     HandlerInvocation invocation,

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
@@ -10,7 +11,7 @@ internal sealed partial class PendingDeliveries
 {
     private readonly Lock _gate = new(); // never held while the transport is called
     private readonly Dictionary<NodeId, OutgoingPeer> _peers = [];
-    private readonly IMessagingHost _host;
+    private readonly INodeContext _host;
     private readonly EnvelopeTransmitter _transmitter;
     private readonly PayloadFormats _formats;
     private readonly MessagingCounters _counters;
@@ -24,7 +25,7 @@ internal sealed partial class PendingDeliveries
     private TaskCompletionSource? _idle;
 
     public PendingDeliveries(
-        IMessagingHost host, EnvelopeTransmitter transmitter, PayloadFormats formats, MessagingCounters counters, int capacity, int maxDroppable)
+        INodeContext host, EnvelopeTransmitter transmitter, PayloadFormats formats, MessagingCounters counters, int capacity, int maxDroppable)
     {
         _host = host;
         _transmitter = transmitter;

@@ -1,9 +1,11 @@
+using Gossip.Runtime;
+
 namespace Gossip.Messaging;
 
 /// <summary>
 /// Announces by gossip which compressors this node has besides Brotli, which every node supports. It does so once per generation of the node.
 /// </summary>
-internal sealed class CompressionAnnouncer(IMessagingHost host, PayloadCompression compression)
+internal sealed class CompressionAnnouncer(INodeContext host, PayloadCompression compression)
 {
     private readonly Lock _gate = new();
     private NodeInstance _announced;

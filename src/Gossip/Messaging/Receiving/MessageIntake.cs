@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
@@ -7,7 +8,7 @@ namespace Gossip.Messaging;
 /// network, so it never blocks and never throws on bad input.
 /// </summary>
 internal sealed class MessageIntake(
-    IMessagingHost host,
+    INodeContext host,
     MessageTypeRegistry types,
     HandlerTable handlers,
     HandlerDispatcher dispatcher,

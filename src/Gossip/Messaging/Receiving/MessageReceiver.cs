@@ -1,3 +1,4 @@
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -9,7 +10,7 @@ namespace Gossip.Messaging;
 /// that read from the network, so it never blocks and never throws on bad input.
 /// </summary>
 internal sealed class MessageReceiver(
-    IMessagingHost host,
+    INodeContext host,
     LaneTable lanes,
     DatagramInbox datagrams,
     LegacyReceiver legacy,

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -16,7 +17,7 @@ internal delegate void LostPacket(ReadOnlySpan<byte> packet);
 /// returns it if the target is unreachable or the <see cref="RelayBudget"/> is used up. A packet passes through at most one relaying member. The target
 /// handles a relayed packet like a packet that arrived directly, so duplicate detection covers both paths.
 /// </summary>
-internal sealed class Relay(IMessagingHost host, int bytesPerSecond, MessagingCounters counters, RelayedPacket onRelayed, LostPacket onLost)
+internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCounters counters, RelayedPacket onRelayed, LostPacket onLost)
 {
     /// <summary>The maximum number of targets whose relaying member is remembered. A forgotten route is discovered again.</summary>
     private const int MaxRoutes = 1024;

@@ -2,13 +2,14 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
 
 /// <summary>Sends best-effort messages: once, without retries. A message to a single node is encoded in pooled memory, so that it creates no garbage.</summary>
 internal sealed class BestEffortSender(
-    IMessagingHost host,
+    INodeContext host,
     LaneTable lanes,
     PendingDeliveries pending,
     EnvelopeTransmitter transmitter,

@@ -1,10 +1,11 @@
 using System.Buffers;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
 /// <summary>Puts an encoded message and one target's address into a packet, and passes the packet to the transport.</summary>
-internal sealed class EnvelopeTransmitter(IMessagingHost host)
+internal sealed class EnvelopeTransmitter(INodeContext host)
 {
     /// <summary>
     /// The largest size of a frame that several messages share, in bytes. A frame of this size has negligible overhead, and is still written and read

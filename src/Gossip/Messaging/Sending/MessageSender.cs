@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
@@ -7,7 +8,7 @@ namespace Gossip.Messaging;
 /// Sends messages and requests: resolves the targets, encodes the message once for all targets, and delivers it with the requested guarantee.
 /// </summary>
 internal sealed class MessageSender(
-    IMessagingHost host,
+    INodeContext host,
     LaneTable lanes,
     LegacySender legacy,
     PayloadCompression compression,

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip;
 
@@ -127,7 +128,7 @@ public abstract class Target
     internal virtual NodeId SingleNodeId => default;
 
     /// <summary>Gets the recipients of a message: members, and any connected clients that the target lists by id.</summary>
-    internal IEnumerable<Recipient> Select(IMessagingHost host) => Select(host.View).Select(recipient => recipient.ResolveClient(host.Clients));
+    internal IEnumerable<Recipient> Select(INodeContext host) => Select(host.View).Select(recipient => recipient.ResolveClient(host.Clients));
 
     /// <summary>Gets the recipients ordered by node id, excluding this node.</summary>
     internal abstract IEnumerable<Recipient> Select(ClusterView view);

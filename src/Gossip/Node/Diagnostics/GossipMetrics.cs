@@ -3,6 +3,7 @@ using System.Globalization;
 using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Messaging;
+using Gossip.Registers;
 using Gossip.Tables;
 
 namespace Gossip.Node;

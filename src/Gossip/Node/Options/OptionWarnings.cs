@@ -1,4 +1,5 @@
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node;

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Registers;
 using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -36,13 +37,13 @@ public sealed class StoreWriterTests
     public async Task No_answer_is_sent_after_a_permanent_store_failure(bool isKnown)
     {
         var store = new GatedStore();
-        var failed = new TaskCompletionSource<StoreCondition>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var failed = new TaskCompletionSource<DiskCondition>(TaskCreationOptions.RunContinuationsAsynchronously);
         var writer = new StoreWriter(store, condition => failed.TrySetResult(condition), TimeProvider.System);
         var left = 0;
         writer.Append(Record, Checkpoint, () => left++);
         Exception error = isKnown ? new TableStoreException(TableStoreFailure.InUse, "taken") : new InvalidOperationException("unexpected");
         store.Gate.SetException(error);
-        Assert.Equal(new StoreCondition(error, IsPermanent: true), await failed.Task.InTime());
+        Assert.Equal(new DiskCondition(error, IsPermanent: true), await failed.Task.InTime());
         writer.Append(Record, Checkpoint, () => left++);
         writer.Append(null, null, () => left++);
         await writer.DisposeAsync();
@@ -60,7 +61,7 @@ public sealed class StoreWriterTests
         var clock = new TestClock();
         var store = new GatedStore { Failures = failures, Cause = isFlush ? new DiskFlushException(5) : null };
         store.Gate.SetResult();
-        List<StoreCondition> conditions = [];
+        List<DiskCondition> conditions = [];
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var writer = new StoreWriter(store, conditions.Add, clock);
         writer.Append(Record, Checkpoint, answered.SetResult);

@@ -1,4 +1,5 @@
 using Gossip.Messaging;
+using Gossip.Runtime;
 using Gossip.Wire;
 using Xunit;
 
@@ -75,7 +76,7 @@ public class LanePeerTests
         cluster.Publish();
         using var handler = later.Messages.Handle(Type, static (_, _) => default);
         var packet = new byte[LaneFrame.HeaderRoom];
-        ((IMessagingHost)earlier).Header().Write(packet);
+        ((INodeContext)earlier).Header().Write(packet);
         var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
         new LaneHeader { Target = a.Self, Lane = 1, AckedLane = 1, Acked = 1, IsRefusal = true }.Write(ref writer);
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Streams;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;

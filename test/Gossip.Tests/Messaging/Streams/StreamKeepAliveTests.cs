@@ -1,4 +1,4 @@
-using Gossip.Messaging;
+using Gossip.Streams;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,4 +1,4 @@
-using Gossip.Messaging;
+using Gossip.Streams;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Streams;

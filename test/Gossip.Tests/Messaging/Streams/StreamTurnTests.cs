@@ -1,5 +1,6 @@
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Streams;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;

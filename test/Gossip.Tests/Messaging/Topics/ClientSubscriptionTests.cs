@@ -1,4 +1,5 @@
 using Gossip.Messaging;
+using Gossip.Topics;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics;

@@ -1,4 +1,4 @@
-using Gossip.Messaging;
+using Gossip.Topics;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Messaging;
+using Gossip.Topics;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Gossip.Node;
+using Gossip.Runtime;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,4 @@
-using Gossip.Node;
+using Gossip.Runtime;
 using Gossip.Tests.Engine;
 using Gossip.Transport;
 using Xunit;

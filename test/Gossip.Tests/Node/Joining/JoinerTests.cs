@@ -1,7 +1,7 @@
 using System.Net;
 using Gossip.Engine;
-using Gossip.Node;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;

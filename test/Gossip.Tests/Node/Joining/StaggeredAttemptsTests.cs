@@ -1,4 +1,4 @@
-using Gossip.Node;
+using Gossip.Runtime;
 using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,5 +1,5 @@
 using Gossip.Engine;
-using Gossip.Node;
+using Gossip.Runtime;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;

@@ -1,4 +1,4 @@
-using Gossip.Node;
+using Gossip.Registers;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,6 +1,7 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Hosting;
+using Gossip.Registers;
 using Gossip.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
@@ -180,7 +181,7 @@ public sealed class NodeVotersTests
         await cluster.RunAsync(node.Store.IncrementAsync("writes", 1, cancellationToken: Token), Token);
     }
 
-    private static Task<bool> FailStoreAsync(Gossip.Node.AgreementHost register) => register.InvokeAsync(
+    private static Task<bool> FailStoreAsync(AgreementHost register) => register.InvokeAsync(
         static (engine, now) =>
         {
             engine.OnStoreFailed(now, "the disk is full");

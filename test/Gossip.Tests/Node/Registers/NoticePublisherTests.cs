@@ -1,6 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Engine;
-using Gossip.Node;
+using Gossip.Registers;
 using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;
 using Xunit;

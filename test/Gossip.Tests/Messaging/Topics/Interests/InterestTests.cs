@@ -1,5 +1,5 @@
-using Gossip.Messaging;
 using Gossip.Tests.Hostile;
+using Gossip.Topics;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics.Interests;

@@ -1,0 +1,21 @@
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Coordination;
+
+/// <summary>The log messages about this node's locks.</summary>
+internal static partial class LockLog
+{
+    [LoggerMessage(
+        510,
+        LogLevel.Warning,
+        "This node lost {Count} lock(s), among them '{Name}', because no majority of the voters confirmed its lease in time. "
+            + "Check the network and the voters. If this process was paused for that long, raise TableOptions.LeaseTime.")]
+    public static partial void Lost(ILogger logger, int count, string name);
+
+    [LoggerMessage(
+        511,
+        LogLevel.Warning,
+        "This node stops or leaves while {Count} lock(s) are still in use, among them '{Name}'. Other nodes get them only when the lease has expired. "
+            + "End the work and dispose the lock when its token is cancelled, or raise GossipOptions.StopTimeout.")]
+    public static partial void LeftToExpire(ILogger logger, int count, string name);
+}

@@ -1,0 +1,386 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Gossip.Agreement;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Tables;
+using Gossip.Wire;
+
+namespace Gossip.Coordination;
+
+/// <summary>
+/// Provides the locks and the key-value store of a running node. Both live in one register, called the lock store. A register is a value that a group of
+/// members (its voters) replicates by consensus. The register is created the first time any node uses a lock or the store; until then, this class does
+/// nothing. Once the register exists, nodes that may vote open it automatically, and other nodes open it on first use.
+/// </summary>
+internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
+{
+    /// <summary>The name of the register's directory, which is inside the table's data directory.</summary>
+    private const string DirectoryName = "coordination";
+
+    /// <summary>The name of a marker file next to the register's directory. If the directory is deleted, the marker still shows that it once existed.</summary>
+    private const string MarkerFileName = "coordination.created";
+
+    /// <summary>The pause between two searches for the register.</summary>
+    private static readonly TimeSpan SearchPause = TimeSpan.FromSeconds(5);
+
+    /// <summary>The pause between two attempts to create the register.</summary>
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    private readonly RegisterHosting _hosting;
+    private readonly NodeTable _table;
+    private readonly SeededRandom _random;
+    private readonly CoordinationFormat _format;
+    private readonly SemaphoreSlim _openLock = new(1, 1);
+    private readonly string? _directory;
+    private Task _search = Task.CompletedTask;
+    private Task _rowKeeper = Task.CompletedTask;
+    private int _isSearching;
+    private CoordinationHost? _host;
+
+    /// <param name="hosting">The node's shared services, such as its options, clock and transport.</param>
+    /// <param name="table">The table, whose hidden row identifies the register and its first voters.</param>
+    /// <param name="random">The random source for identities. No other part of the node uses it.</param>
+    public NodeCoordination(RegisterHosting hosting, NodeTable table, SeededRandom random)
+    {
+        (_hosting, _table, _random) = (hosting, table, random);
+        _format = new CoordinationFormat(LeaseTime);
+        _directory = hosting.Options is { Client: false, Table.DataDirectory: { } path } ? Path.GetFullPath(path) : null;
+    }
+
+    public TimeSpan LeaseTime => _hosting.Options.Table!.LeaseTime;
+
+    /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
+    public CoordinationHost? Host => Volatile.Read(ref _host);
+
+    /// <summary>Whether this node has opened the register, or has a store of it from before a restart.</summary>
+    public bool TakesPart => Host is not null || HasStoreDirectory;
+
+    private bool HasStoreDirectory => _directory is not null && Directory.Exists(StorePath);
+
+    private string StorePath => Path.Combine(_directory!, DirectoryName);
+
+    /// <summary>Looks for the register if the node took part in it before a restart.</summary>
+    public void Start()
+    {
+        if (HasStoreDirectory)
+        {
+            StartSearch();
+        }
+    }
+
+    /// <summary>Handles a changed view.</summary>
+    public void OnViewChanged(ClusterView view)
+    {
+        if (Host is { } host)
+        {
+            host.Agreement.OnViewChanged();
+            if (_hosting.Options.Client && IsUnknownToMembers(view) && Interlocked.Exchange(ref _isSearching, 1) == 0)
+            {
+                _search = Scheduler.For(_hosting.Time).Start(() => ReviveAsync(host));
+            }
+        }
+        else if (view.Members.Any(static member => member.SystemFacts.ContainsKey(RegisterRole.Coordination.Facts.Notice)))
+        {
+            StartSearch();
+        }
+    }
+
+    /// <summary>
+    /// Handles a packet of the register. If this node has not opened the register yet, the packet proves that the register exists, so the node starts
+    /// looking for it.
+    /// </summary>
+    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet)
+    {
+        if (Host is { } host)
+        {
+            host.Agreement.OnPacket(header, packet);
+        }
+        else
+        {
+            StartSearch();
+        }
+    }
+
+    public void OnUnreachable(in NodeEndpoint peer) => Host?.Agreement.OnUnreachable(peer);
+
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).AcquireAsync(name, terms, timeout, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (CoordinationUnavailableException) when (timeout == Timeout.InfiniteTimeSpan && Host is null)
+            {
+                await Scheduler.For(_hosting.Time).DelayAsync(RetryPause, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
+        await GetHostAsync(createIfMissing: false, cancellationToken).ConfigureAwait(false) is { } host
+            ? await host.ReadAsync(cancellationToken).ConfigureAwait(false)
+            : CoordinationState.Empty; // a read, such as a dashboard's, does not create the register
+
+    public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken) =>
+        await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).WriteAsync(write, cancellationToken).ConfigureAwait(false);
+
+    public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (var state in host.WatchAsync(cancellationToken).ConfigureAwait(false))
+        {
+            yield return state;
+        }
+    }
+
+    /// <summary>Gets the register's host on this node. Returns null if the register does not exist.</summary>
+    public ValueTask<CoordinationHost?> FindHostAsync(CancellationToken cancellationToken) => GetHostAsync(createIfMissing: false, cancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _openLock.WaitAsync().ConfigureAwait(false); // waits for a running OpenAsync, which is cancelled when the node stops
+        if (Host is { } host)
+        {
+            await _rowKeeper.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await host.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Gets the register's host on this node, and creates the register if it does not exist.</summary>
+    private async ValueTask<CoordinationHost> GetOrCreateHostAsync(CancellationToken cancellationToken) =>
+        (await GetHostAsync(createIfMissing: true, cancellationToken).ConfigureAwait(false))!;
+
+    /// <summary>Gets the register's host on this node. Returns null if the register does not exist and <paramref name="createIfMissing"/> is false.</summary>
+    private async ValueTask<CoordinationHost?> GetHostAsync(bool createIfMissing, CancellationToken cancellationToken)
+    {
+        if (Host is { } host)
+        {
+            return host;
+        }
+
+        try
+        {
+            return await OpenAsync(createIfMissing, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (_hosting.Stopped.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            throw new GossipStateException($"A call to the {RegisterRole.Coordination.Name}", GossipNodeState.Stopped);
+        }
+        catch (TableUnavailableException e)
+        {
+            throw new CoordinationUnavailableException(
+                $"The lock store was not available, because this node needs the table to find the lock store's voters. {e.Message}", mayHaveHappened: false);
+        }
+    }
+
+    /// <summary>
+    /// Looks for the register in the background. Only nodes that may vote do so, because other nodes need the register only for their own calls.
+    /// </summary>
+    private void StartSearch()
+    {
+        if (_table.Agreement.Setup.OffersVote && Interlocked.Exchange(ref _isSearching, 1) == 0)
+        {
+            _search = Scheduler.For(_hosting.Time).Start(SearchAsync);
+        }
+    }
+
+    private async Task SearchAsync()
+    {
+        try
+        {
+            await OpenAsync(createIfMissing: false, _hosting.Stopped).ConfigureAwait(false);
+        }
+        catch (GossipException e)
+        {
+            AgreementLog.CoordinationNotOpened(_hosting.Logger, e);
+        }
+
+        await Scheduler.For(_hosting.Time).DelayAsync(SearchPause, _hosting.Stopped).ConfigureAwait(false);
+        Volatile.Write(ref _isSearching, 0);
+    }
+
+    private static bool IsUnknownToMembers(ClusterView view) =>
+        view.Members.Where(static member => member is { IsLocal: false, IsPresent: true }).ToList() is { Count: > 0 } members
+        && !members.Exists(static member => member.SystemFacts.ContainsKey(RegisterRole.Coordination.Facts.Notice));
+
+    /// <summary>
+    /// Creates the register anew for a client that has outlived it, which happens when all members restart without data. Members do not create the register
+    /// until they use it themselves. The client switches to the new register once its voters announce it.
+    /// </summary>
+    private async Task ReviveAsync(CoordinationHost host)
+    {
+        do
+        {
+            try
+            {
+                var origin = await FindOriginAsync(createIfMissing: true, _hosting.Stopped).ConfigureAwait(false);
+                foreach (var voter in origin!.Configuration.Acceptors.Select(voter => _hosting.Views.Current.Find(voter.Node)).OfType<ClusterMember>())
+                {
+                    host.Agreement.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
+                }
+            }
+            catch (GossipException e)
+            {
+                AgreementLog.CoordinationNotOpened(_hosting.Logger, e);
+            }
+
+            await Scheduler.For(_hosting.Time).DelayAsync(RetryPause, _hosting.Stopped).ConfigureAwait(false);
+        }
+        while (IsUnknownToMembers(_hosting.Views.Current));
+
+        Volatile.Write(ref _isSearching, 0);
+    }
+
+    private async Task<CoordinationHost?> OpenAsync(bool createIfMissing, CancellationToken cancellationToken)
+    {
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _hosting.Stopped);
+        await Strand.EnterAsync(_openLock, Strand.OfCall, linkedCts.Token).ConfigureAwait(false);
+        try
+        {
+            if (Host is { } opened)
+            {
+                return opened;
+            }
+
+            var origin = FindAnnouncedOrigin();
+            var store = origin is null && HasStoreDirectory ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false) : null;
+            if (store is { Recovered.Count: 0 })
+            {
+                await store.DisposeAsync().ConfigureAwait(false);
+                store = null; // the previous process ended before it joined the register
+            }
+
+            if (store is null)
+            {
+                origin ??= await FindOriginAsync(createIfMissing, linkedCts.Token).ConfigureAwait(false);
+                if (origin is null)
+                {
+                    return null;
+                }
+
+                store = await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false);
+            }
+
+            var tableSetup = _table.Agreement.Setup;
+            var setup = _hosting.CreateSetup(store, _format, tableSetup.Bootstrap, _random.NextUInt64()) with
+            {
+                Cluster = tableSetup.Cluster + "\0coordination",
+                Name = RegisterRole.Coordination.Name,
+                RecoveryPropertyName = nameof(GossipNode.CoordinationRecovery),
+                Origin = origin,
+                PreferredVoters = () => _table.Agreement.Voters,
+            };
+            var host = new CoordinationHost(_hosting, setup, store, LeaseTime);
+            Volatile.Write(ref _host, host);
+            _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _hosting.Time, _hosting.Stopped), CancellationToken.None);
+            return host;
+        }
+        finally
+        {
+            _openLock.Release();
+        }
+    }
+
+    /// <summary>
+    /// Opens the acceptor store, in which this node keeps its votes on the register. The first such store reuses the id of the node's acceptor store for
+    /// the table, because the hidden table row names the first voters by that id. A re-created store needs a new id, because it has lost the promises that
+    /// the first store made.
+    /// </summary>
+    private async Task<IAcceptorStore> OpenStoreAsync(CancellationToken cancellationToken)
+    {
+        var tableStoreId = _table.Agreement.Setup.Acceptor.Store;
+        if (_directory is null)
+        {
+            return new MemoryStore(tableStoreId);
+        }
+
+        var isFirst = !File.Exists(Path.Combine(_directory, MarkerFileName));
+        var store = await _hosting.OpenStoreAsync(
+            RegisterRole.Coordination.Name,
+            StorePath,
+            isFirst ? tableStoreId : _random.NextGuid(),
+            _random.NextGuid(),
+            _format,
+            cancellationToken).ConfigureAwait(false);
+        if (isFirst)
+        {
+            try
+            {
+                StoreDirectory.CreateMarkerFile(_directory, MarkerFileName);
+            }
+            catch
+            {
+                await store.DisposeAsync().ConfigureAwait(false);
+                throw;
+            }
+        }
+
+        return store;
+    }
+
+    /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
+    private RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(RegisterRole.Coordination.Facts).Read(_hosting.Views.Current)
+        .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, Lineage.IsNone: false } })
+        .Select(static peer => new RegisterOrigin(peer.Notice!.Lineage, peer.Notice.Configuration!))
+        .MaxBy(static origin => (origin.Lineage.Ordinal, origin.Configuration.Epoch));
+
+    /// <summary>
+    /// Reads the hidden table row that identifies the register. If the row is missing and <paramref name="createIfMissing"/> is true, creates it.
+    /// </summary>
+    private async Task<RegisterOrigin?> FindOriginAsync(bool createIfMissing, CancellationToken cancellationToken)
+    {
+        var row = await _table.Client.ReadHiddenRowAsync(cancellationToken).ConfigureAwait(false);
+        if (row is null && FindAnnouncedOrigin() is { } announced)
+        {
+            return announced; // the register exists, but a node of version 0.1.0 has just cleared the table, and with it the row
+        }
+
+        if (row is null && createIfMissing)
+        {
+            var voters = await _table.Agreement.InvokeAsync(ChooseVoters, cancellationToken).ConfigureAwait(false)
+                ?? throw new CoordinationUnavailableException(
+                    "No member that votes supports the lock store. Update the members to this version of the library, or start one with TableOptions.Votes.",
+                    mayHaveHappened: false);
+            row = await _table.Client.GetOrAddHiddenRowAsync(CoordinationRow.Write(RegisterOrigin.Create(_random.NextGuid(), voters)), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        return row is not { } found ? null : CoordinationRow.Read(found.Span) ?? throw new CoordinationUnavailableException(
+            "This node cannot read the lock store, which a newer version of this library created. Update this node.", mayHaveHappened: false);
+    }
+
+    /// <summary>
+    /// Chooses the first voters: those of the table. If one of them is known to lack support for the register, or too few of them serve, the choice is among
+    /// the members that support it.
+    /// </summary>
+    private ImmutableArray<AcceptorId>? ChooseVoters(AgreementEngine table, long now)
+    {
+        var (view, self) = (_hosting.Views.Current, _table.Agreement.Setup);
+        if (table.Configuration is { } current && current.Acceptors.All(voter => MaySupport(voter.Node))
+            && current.Acceptors.Count(voter => table.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving) >= current.Majority)
+        {
+            return current.Acceptors;
+        }
+
+        var candidates = table.Peers.Values
+            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true } && MaySupport(peer.Id))
+            .Select(static peer =>
+                new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.Store), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
+            .ToList();
+        if (self.OffersVote)
+        {
+            candidates.Add(new VoterCandidate(self.Acceptor, self.Zone, IsBootstrapNode: false, self.IsDurable));
+        }
+
+        return VoterPolicy.ChooseFirst(candidates);
+
+        bool MaySupport(NodeId node) =>
+            view.Find(node) is not { IsLocal: false } member || member.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal);
+    }
+}

@@ -1,0 +1,334 @@
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Coordination;
+
+/// <summary>
+/// Runs a node's <see cref="LockAgent"/> and completes users' lock requests. The agent runs on the pump (the serial processing loop) of the lock store,
+/// which is the replicated register that holds all locks. All locks of a node depend on one lease, which the agent renews.
+/// </summary>
+internal sealed class NodeLocks : IAsyncDisposable
+{
+    private const string OperationName = "A lock operation";
+
+    /// <summary>The longest due time for the timer. Timers do not support more than 49 days, but a user's timeout may be longer.</summary>
+    private static readonly TimeSpan MaxDueTime = TimeSpan.FromDays(1);
+
+    private readonly AgreementHost _register;
+    private readonly Func<CoordinationChange, byte[]> _encode;
+    private readonly Action<CoordinationResult> _onResult;
+    private readonly TimeSpan _operationTimeout;
+    private readonly LockOutbox _outbox = new();
+    private readonly LockAgent _agent;
+    private readonly Dictionary<long, HeldLock> _locks = [];
+    private readonly Dictionary<long, TaskCompletionSource<bool>> _confirmations = [];
+    private readonly Scheduler _scheduler;
+    private readonly ILogger _logger;
+    private readonly ITimer _timer;
+    private long _armedFor = long.MaxValue;
+    private long _lastTicket;
+    private long _renewals;
+    private int _watchers;
+    private bool _isClosed;
+    private TaskCompletionSource? _drained;
+    private TaskCompletionSource? _closed;
+
+    /// <param name="register">The lock store.</param>
+    /// <param name="encode">Encodes an operation.</param>
+    /// <param name="onResult">Called with each result, which includes the lock store's version.</param>
+    /// <param name="leaseTime">The duration of the node's lease after a renewal.</param>
+    /// <param name="operationTimeout">The timeout of a call to the register.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="logger">The log.</param>
+    public NodeLocks(
+        AgreementHost register,
+        Func<CoordinationChange, byte[]> encode,
+        Action<CoordinationResult> onResult,
+        TimeSpan leaseTime,
+        TimeSpan operationTimeout,
+        TimeProvider time,
+        ILogger logger)
+    {
+        (_register, _encode, _onResult, _operationTimeout) = (register, encode, onResult, operationTimeout);
+        var setup = register.Setup;
+        _agent = new LockAgent(setup.Self, setup.Address.ToString(), leaseTime, _outbox);
+        (_scheduler, _logger) = (Scheduler.For(time), logger);
+        _timer = _scheduler.Time.CreateTimer(static locks => ((NodeLocks)locks!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The validity of the node's lease; null while it is not known to be valid.</summary>
+    public LeaseValidity? Lease => _agent.Validity;
+
+    /// <summary>The number of times that the node's lease was renewed.</summary>
+    public long Renewals => Volatile.Read(ref _renewals);
+
+    /// <summary>
+    /// Whether the node's lease is valid now and still belongs to the given <see cref="LeaseValidity.LeaseEpoch"/>. A new series begins each time the node
+    /// loses its locks, so a later renewal cannot revive them.
+    /// </summary>
+    public bool IsLeaseValid(int series) =>
+        _agent.Validity is { } lease && lease.LeaseEpoch == series && lease.GetRemaining(_register.Clock.Now) > TimeSpan.Zero;
+
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var pending = new HeldLock(this, name, _scheduler);
+        Post(() =>
+        {
+            if (_isClosed)
+            {
+                pending.TryFail(new GossipStateException(OperationName, GossipNodeState.Stopping));
+                return;
+            }
+
+            var now = _register.Clock.Now;
+            var deadline = acquireTimeout == Timeout.InfiniteTimeSpan
+                ? long.MaxValue
+                : now.Ticks + Math.Min((acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout).Ticks, long.MaxValue / 2);
+            pending.RequestId = _agent.Request(now, name, terms, waits: acquireTimeout != TimeSpan.Zero, deadline);
+            _locks.Add(pending.RequestId, pending);
+        });
+        try
+        {
+            var answer = await _register.WaitAsync(pending.Answer, cancellationToken).ConfigureAwait(false);
+            return answer switch
+            {
+                { Kind: LockUpdateKind.Granted } => pending,
+                { Kind: LockUpdateKind.TimedOut } => await HandleTimeoutAsync(name, acquireTimeout, cancellationToken).ConfigureAwait(false),
+                { Outcome: CoordinationOutcome.Refused } => null,
+                { Outcome: CoordinationOutcome.PermitsMismatch } => throw new LockTermsException(name, terms.Permits, (int)answer.Number),
+                { Outcome: CoordinationOutcome.Full } => throw new CoordinationLimitException(
+                    "The size of the lock store in bytes",
+                    answer.Number,
+                    CoordinationLimits.MaxBytes,
+                    "Delete entries of the store, or let fewer requests wait at the same time."),
+                _ => throw new CoordinationUnavailableException(
+                    $"The nodes that keep the locks (the voters) do not support this kind of request for the lock '{name}'. "
+                    + "Update all nodes to the library version that this node runs.", mayHaveHappened: false),
+            };
+        }
+        catch (OperationCanceledException)
+        {
+            await pending.ReleaseAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    public async ValueTask ConfirmAsync(HeldLock held, CancellationToken cancellationToken)
+    {
+        var confirmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() =>
+        {
+            _confirmations.Add(++_lastTicket, confirmed);
+            _agent.Confirm(_register.Clock.Now, _lastTicket, held.RequestId);
+        });
+        if (!await _register.WaitAsync(confirmed.Task, cancellationToken).ConfigureAwait(false))
+        {
+            throw held.IsHeld
+                ? new CoordinationUnavailableException(
+                    $"The lock '{held.Name}' could not be confirmed, because no majority answered in time. It is still held.", mayHaveHappened: false)
+                : new LockLostException(held.Name, "it was released, or its lease was not renewed in time.");
+        }
+    }
+
+    public void Release(HeldLock held, NodeId next) => Post(() =>
+    {
+        _locks.Remove(held.RequestId);
+        _agent.Release(_register.Clock.Now, held.RequestId, next);
+    });
+
+    /// <summary>Counts a user's watch as started or ended. The agent watches the lock store while the count is above zero.</summary>
+    public void UpdateWatchCount(bool isStarting) => Post(() =>
+    {
+        var wasWatching = _watchers > 0;
+        _watchers += isStarting ? 1 : -1;
+        if (wasWatching != _watchers > 0 && !_isClosed)
+        {
+            _agent.Watch(_register.Clock.Now, _watchers > 0);
+        }
+    });
+
+    /// <summary>Handles an event from the lock store's coordinator. Called on the pump.</summary>
+    public void OnEvent(in CoordinationEvent coordinationEvent)
+    {
+        _agent.OnEvent(_register.Clock.Now, coordinationEvent);
+        ProcessOutbox();
+    }
+
+    /// <summary>
+    /// Fails the waiting requests, cancels the tokens of the held locks, and waits until their users have released them. This node cannot acquire locks again
+    /// until <see cref="Reopen"/> is called.
+    /// </summary>
+    public Task DrainAsync(CancellationToken cancellationToken)
+    {
+        var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() =>
+        {
+            _drained = drained;
+            EndRequests();
+        });
+        return _register.WaitAsync(drained.Task, cancellationToken);
+    }
+
+    /// <summary>
+    /// Ends the lease before the node leaves. If a lock is still in use, only stops renewing the lease, because the lock's next holder would begin while the
+    /// work here still runs.
+    /// </summary>
+    public async Task CloseAsync(CancellationToken cancellationToken)
+    {
+        var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() =>
+        {
+            _closed = closed;
+            EndRequests();
+            var now = _register.Clock.Now;
+            _agent.Watch(now, watches: false);
+            if (_locks.Count == 0)
+            {
+                _agent.Close(now);
+            }
+            else
+            {
+                LockLog.LeftToExpire(_logger, _locks.Count, UntrustedText.Clean(_locks.Values.First().Name));
+                _locks.Clear();
+                _agent.Abandon(now);
+            }
+
+            if (!_outbox.Changes.Exists(static item => item.Change is CloseLease))
+            {
+                closed.TrySetResult(); // there is nothing to wait for
+            }
+        });
+        await _register.WaitAsync(closed.Task, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Allows new locks after the node has joined again.</summary>
+    public void Reopen() => Post(() =>
+    {
+        _isClosed = false;
+        _agent.Watch(_register.Clock.Now, _watchers > 0);
+    });
+
+    /// <summary>Marks all locks as lost. Called after the pump has ended, because nothing renews the lease after that.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var held in _locks.Values)
+        {
+            held.MarkEnded();
+        }
+
+        await _timer.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private void EndRequests()
+    {
+        _isClosed = true;
+        foreach (var (request, held) in _locks)
+        {
+            held.MarkEnded();
+            if (held.TryFail(new GossipStateException(OperationName, GossipNodeState.Stopping)))
+            {
+                _locks.Remove(request);
+                _agent.Release(_register.Clock.Now, request);
+            }
+        }
+    }
+
+    private void Post(Action action) => _register.Post(() =>
+    {
+        action();
+        ProcessOutbox();
+    });
+
+    private void OnTimer() => Post(() =>
+    {
+        _armedFor = long.MaxValue;
+        _agent.OnTick(_register.Clock.Now);
+    });
+
+    /// <summary>Processes the agent's outbox. Lock updates come first, so that users learn of a lost lock before another node can acquire it.</summary>
+    private void ProcessOutbox()
+    {
+        var (lostCount, lostName) = (0, "");
+        foreach (var update in _outbox.Updates)
+        {
+            if (update.Kind == LockUpdateKind.Granted ? _locks.TryGetValue(update.Request, out var held) : _locks.Remove(update.Request, out held))
+            {
+                held.OnUpdate(update);
+                (lostCount, lostName) = update.Kind == LockUpdateKind.Lost ? (lostCount + 1, held.Name) : (lostCount, lostName);
+            }
+        }
+
+        if (lostCount > 0)
+        {
+            LockLog.Lost(_logger, lostCount, UntrustedText.Clean(lostName));
+        }
+
+        if (_locks.Count == 0)
+        {
+            _drained?.TrySetResult();
+        }
+
+        foreach (var (ticket, isConfirmed) in _outbox.Confirmed)
+        {
+            if (_confirmations.Remove(ticket, out var waiting))
+            {
+                waiting.TrySetResult(isConfirmed);
+            }
+        }
+
+        foreach (var (ticket, change, deadline) in _outbox.Changes)
+        {
+            _register.RequestChange(_encode(change), deadline, change.IsUrgent, result => OnResult(ticket, change, result));
+        }
+
+        _outbox.Clear();
+        Arm(_agent.NextDeadline);
+    }
+
+    private void OnResult(long ticket, CoordinationChange change, ClientResult answer)
+    {
+        var result = answer.Status == ClientStatus.Done && OperationFormat.TryReadResult(answer.Result.Span, out var read) ? read : null;
+        if (result is not null)
+        {
+            _onResult(result);
+        }
+
+        if (change is RenewLease && result?.Outcome == CoordinationOutcome.Done)
+        {
+            Interlocked.Increment(ref _renewals);
+        }
+
+        if (change is CloseLease)
+        {
+            _closed?.TrySetResult();
+        }
+
+        _agent.OnResult(_register.Clock.Now, ticket, result);
+        ProcessOutbox();
+    }
+
+    private void Arm(long deadline)
+    {
+        if (deadline < _armedFor)
+        {
+            var now = _register.Clock.Ticks;
+            _armedFor = Math.Min(deadline, now + MaxDueTime.Ticks);
+            _timer.Change(TimeSpan.FromTicks(Math.Max(_armedFor - now, 0)) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <summary>
+    /// Determines the result of a request that was not answered in time. If there is a quorum and the caller's timeout was shorter than the operation
+    /// timeout, the answer was probably just late. The result is then null (not acquired). Otherwise, the method throws a
+    /// <see cref="CoordinationUnavailableException"/>.
+    /// </summary>
+    private async ValueTask<IHeldLock?> HandleTimeoutAsync(string name, TimeSpan acquireTimeout, CancellationToken cancellationToken)
+    {
+        var status = await _register.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        return status.HasQuorum && acquireTimeout > TimeSpan.Zero && acquireTimeout < _operationTimeout ? null : throw new CoordinationUnavailableException(
+            $"The lock '{name}' was not acquired, because no majority of the voters answered in time. {status.Diagnosis}", mayHaveHappened: false);
+    }
+}

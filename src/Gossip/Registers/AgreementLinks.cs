@@ -1,0 +1,105 @@
+using Gossip.Agreement;
+using Gossip.Messaging;
+using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Transport;
+using Gossip.Wire;
+
+namespace Gossip.Registers;
+
+/// <summary>A decoded agreement message, with the generation of the node that made the original request.</summary>
+internal sealed record AgreementMessage(ulong Generation, object Body);
+
+/// <summary>Encodes and sends the messages of a register's agreement (consensus) protocol, and decodes received ones. Thread-safe.</summary>
+internal sealed class AgreementLinks(
+    ITransport transport, PumpLinks connections, NodeIdentity identity, NodeInstance self, ViewFeed views, IRegisterFormat format, RegisterRole role)
+{
+    private readonly AgreementFormat _acceptorFormat = new(new ValueFormat(format));
+    private readonly ProposalFormat _proposalFormat = new(new ValueFormat(format));
+
+    /// <summary>Decodes a packet. Returns null when it is malformed, or is addressed to another generation of this node.</summary>
+    public AgreementMessage? Read(ReadOnlySpan<byte> packet, NodeId from)
+    {
+        if (!AgreementPacket.TryRead(packet, out var kind, out var generation, out var body))
+        {
+            return null;
+        }
+
+        return role.FromWire(kind) switch
+        {
+            MessageKind.AcceptorRequest when _acceptorFormat.TryRead(body, out AcceptorRequest request) => new AgreementMessage(generation, request),
+            MessageKind.AcceptorReply when generation == self.Generation && _acceptorFormat.TryRead(body, out AcceptorReply reply) =>
+                new AgreementMessage(generation, reply),
+            MessageKind.Proposal when ProposalFormat.TryRead(body, out Proposal proposal) && proposal.Change.Id.Session.Id == from =>
+                new AgreementMessage(generation, proposal),
+            MessageKind.ProposalAnswer when _proposalFormat.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self =>
+                new AgreementMessage(generation, answer),
+            MessageKind.Turn when TurnFormat.TryRead(body, out var turn) => new AgreementMessage(generation, turn),
+            MessageKind.Event when generation == self.Generation => new AgreementMessage(generation, new RegisterEvent(body.ToArray())),
+            _ => null,
+        };
+    }
+
+    public bool Send(NodeId to, AcceptorRequest request) => Send(to, MessageKind.AcceptorRequest, self.Generation, AgreementFormat.Encode(request));
+
+    public bool Send(NodeInstance to, AcceptorReply reply) => Send(to, MessageKind.AcceptorReply, AgreementFormat.Encode(reply));
+
+    public bool Send(NodeId to, Proposal proposal) => Send(to, MessageKind.Proposal, self.Generation, ProposalFormat.Encode(proposal));
+
+    public bool Send(ProposalAnswer answer) => Send(answer.Id.Session, MessageKind.ProposalAnswer, ProposalFormat.Encode(answer));
+
+    public bool Send(NodeId to, TurnMessage message) => message.Step == TurnStep.Grant
+        ? Send(message.Turn.Owner, MessageKind.Turn, TurnFormat.Encode(message)) // the owner may be a client
+        : Send(to, MessageKind.Turn, message.Turn.Owner.Generation, TurnFormat.Encode(message));
+
+    /// <summary>
+    /// Sends a message to a specific generation of a node. Clients are not in the cluster view, so a client gets the message on the connection that it
+    /// opened.
+    /// </summary>
+    public bool Send(NodeInstance to, MessageKind kind, byte[] body) =>
+        body.Length <= MessageLimits.MaxPayloadSize
+        && (views.Current.Find(to.Id) is not null
+            ? Send(to.Id, kind, to.Generation, body)
+            : connections.TrySend(to, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, body)));
+
+    /// <summary>
+    /// Starts writing the messages that are queued for a node, on this thread if possible. This call is needed, because <c>Send</c> only queues a message for
+    /// a member.
+    /// </summary>
+    public void Flush(NodeId to)
+    {
+        if (views.Current.Find(to) is { } member)
+        {
+            transport.Flush(member.Endpoint);
+        }
+    }
+
+    /// <summary>Finds the member at an endpoint.</summary>
+    public NodeId? Find(in NodeEndpoint endpoint)
+    {
+        foreach (var member in views.Current.Members)
+        {
+            if (!member.IsLocal && member.Endpoint == endpoint)
+            {
+                return member.Id;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Queues a message until <see cref="Flush"/>. Returns false if it could not be queued. If a queued message is lost, the protocol retries the request.
+    /// </summary>
+    private bool Send(NodeId to, MessageKind kind, ulong generation, byte[] body)
+    {
+        if (body.Length > MessageLimits.MaxPayloadSize || views.Current.Find(to) is not { } member)
+        {
+            return false; // the member is unknown, or the transport would throw for a frame of this size
+        }
+
+        return transport.TrySendFrameWithoutFlush(member.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
+    }
+
+    private PacketHeader Header => new(identity.Version, PacketKind.Agreement, 0, identity.ClusterHash, identity.Instance);
+}

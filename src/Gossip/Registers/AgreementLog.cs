@@ -1,0 +1,162 @@
+using Gossip.Agreement;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Registers;
+
+/// <summary>
+/// Log messages about registers. A register is a value that is replicated by consensus: either the table or the lock store. Its voters are the members that
+/// take part in the consensus. A successor is a new register that replaces one whose majority is permanently lost.
+/// </summary>
+internal static partial class AgreementLog
+{
+    public static void Report(ILogger logger, string register, in AgreementEvent agreementEvent)
+    {
+        switch (agreementEvent.Kind)
+        {
+            case AgreementEventKind.Joined:
+                Joined(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.EpochChanged:
+                EpochChanged(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.Reconfiguring:
+                Reconfiguring(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.ReconfigurationFailed:
+                ReconfigurationFailed(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.StoreSuperseded:
+                StoreSuperseded(logger, agreementEvent.Text);
+                break;
+            case AgreementEventKind.ForeignCluster:
+                ForeignCluster(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.Lost:
+                Lost(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.Superseded:
+                Superseded(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.Adopted:
+                Adopted(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.RivalSuccessor:
+                RivalSuccessor(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.Recovering:
+                Recovering(logger, register, agreementEvent.Text);
+                break;
+        }
+    }
+
+    [LoggerMessage(60, LogLevel.Information, "This node found the cluster's {Register} ({Lineage}).")]
+    public static partial void Joined(ILogger logger, string register, string lineage);
+
+    [LoggerMessage(61, LogLevel.Information, "The {Register}'s voters are now {Configuration}.")]
+    public static partial void EpochChanged(ILogger logger, string register, string configuration);
+
+    [LoggerMessage(62, LogLevel.Information, "The {Register}'s voters are changing to {Voters}.")]
+    public static partial void Reconfiguring(ILogger logger, string register, string voters);
+
+    [LoggerMessage(
+        63,
+        LogLevel.Warning,
+        "Could not change the {Register}'s voters to {Voters}, because a new voter did not answer in time. The node retries while the change is needed.")]
+    public static partial void ReconfigurationFailed(ILogger logger, string register, string voters);
+
+    [LoggerMessage(
+        64,
+        LogLevel.Error,
+        "A member uses the {Register} of another cluster. {Text}. Two clusters never merge. "
+            + "Stop the nodes of one cluster, remove their data directories, and start them with Seeds that point to the other cluster.")]
+    public static partial void ForeignCluster(ILogger logger, string register, string text);
+
+    [LoggerMessage(
+        65,
+        LogLevel.Error,
+        "This node cannot write to its data directory. It retries, and does not vote on the {Register} until it succeeds. "
+            + "Another node may replace it as a voter. Free disk space, check the disk, or correct the permissions of Table.DataDirectory.")]
+    public static partial void StoreFailed(ILogger logger, string register, Exception error);
+
+    [LoggerMessage(
+        66,
+        LogLevel.Critical,
+        "An internal error stopped this node's access to the {Register}. The node neither votes nor reads until it is restarted. Please report the error.")]
+    public static partial void PumpFailed(ILogger logger, string register, Exception error);
+
+    [LoggerMessage(
+        67,
+        LogLevel.Warning,
+        "This node is stopping before another node has replaced it as a voter, so the {Register} may have no majority until this node is back. "
+            + "To allow more time, raise GossipOptions.StopTimeout.")]
+    public static partial void VoteNotGivenAway(ILogger logger, string register);
+
+    [LoggerMessage(
+        70,
+        LogLevel.Error,
+        "This node's tags and metadata leave no room for its announcement about the {Register}, so it cannot become a voter. "
+            + "Remove some tags or metadata, or raise GossipOptions.MaxMetadataBytes on every node.")]
+    public static partial void NoticeRefused(ILogger logger, string register, Exception error);
+
+    [LoggerMessage(
+        71,
+        LogLevel.Error,
+        "The data directory of this node is a copy or a restored backup: {Witness} has seen a newer version of it. "
+            + "This node has stopped voting, because earlier votes may be missing from this copy. "
+            + "Move the directory away and restart the node with an empty one.")]
+    public static partial void StoreSuperseded(ILogger logger, string witness);
+
+    [LoggerMessage(72, LogLevel.Information, "This node stores its copy of the {Register} in {Directory}.")]
+    public static partial void StoreOpened(ILogger logger, string register, string directory);
+
+    [LoggerMessage(73, LogLevel.Information, "This node can write to its data directory again, and votes if it is a voter.")]
+    public static partial void StoreRecovered(ILogger logger);
+
+    [LoggerMessage(
+        74,
+        LogLevel.Error,
+        "This node cannot use its data directory. It does not vote on the {Register} until it is restarted, and another node replaces it as a voter. "
+            + "Repair the directory or its disk, then restart the node.")]
+    public static partial void StoreLost(ILogger logger, string register, Exception error);
+
+    [LoggerMessage(
+        75,
+        LogLevel.Warning,
+        "The file system of {Directory} cannot flush files or directories. Recent votes may be missing after a power failure. "
+            + "To avoid this risk, set Table.DataDirectory to a local file system.")]
+    public static partial void DirectoryNotFlushed(ILogger logger, string directory);
+
+    [LoggerMessage(
+        76, LogLevel.Error, "This node could not open its part of the lock store. It retries when the lock store is used, or when the cluster changes.")]
+    public static partial void CoordinationNotOpened(ILogger logger, Exception error);
+
+    [LoggerMessage(
+        80,
+        LogLevel.Error,
+        "The {Register} lost the data of a majority of its voters for good: {Text}. The bootstrap nodes are creating a successor {Register} with the latest "
+            + "data that reachable members have. Changes that existed only in the lost data are gone.")]
+    public static partial void Lost(ILogger logger, string register, string text);
+
+    [LoggerMessage(
+        81,
+        LogLevel.Warning,
+        "A successor replaced the lost {Register}: {Text}. The last changes before the loss may be missing, and the {Register}'s version has jumped.")]
+    public static partial void Superseded(ILogger logger, string register, string text);
+
+    [LoggerMessage(
+        82,
+        LogLevel.Error,
+        "A member uses another successor of the same {Register}. {Text}. The two never merge. "
+            + "Stop the nodes that use one of them, remove their data directories, and start them again.")]
+    public static partial void RivalSuccessor(ILogger logger, string register, string text);
+
+    [LoggerMessage(
+        83,
+        LogLevel.Warning,
+        "At an operator's request, this node is creating a successor of the {Register} {Text}. Stop all nodes that still use the old {Register}.")]
+    public static partial void Recovering(ILogger logger, string register, string text);
+
+    [LoggerMessage(
+        84, LogLevel.Information, "This node switched to the {Register} that the other members use, because its previous one has no majority: {Text}.")]
+    public static partial void Adopted(ILogger logger, string register, string text);
+}

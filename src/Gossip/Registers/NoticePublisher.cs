@@ -1,0 +1,119 @@
+using Gossip.Agreement;
+using Gossip.Engine;
+using Gossip.Primitives;
+
+namespace Gossip.Registers;
+
+/// <summary>
+/// Gossips two values about a replicated register (the table or the lock store). The notice (<c>AgreementNotice</c>) describes this node's store, vote and
+/// register. The height is the register's version number. The first change after a quiet period is announced immediately, and further changes are
+/// rate-limited.
+/// </summary>
+internal sealed class NoticePublisher : IAsyncDisposable
+{
+    /// <summary>
+    /// The minimum time between two announcements. Watchers of the table need to see changes quickly, but a burst of commits must not become a burst of gossip.
+    /// </summary>
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly SemaphoreSlim _due = new(0, 1);
+    private readonly Lock _gate = new();
+    private readonly RegisterFacts _keys;
+    private readonly ISystemFacts _facts;
+    private readonly Scheduler _scheduler;
+    private readonly Action<MetadataLimitException> _onRefused;
+    private readonly Task _run;
+    private AgreementNotice? _notice;
+    private long _height = -1;
+
+    /// <param name="keys">The keys under which the notice and the height are announced.</param>
+    /// <param name="facts">Announces the values.</param>
+    /// <param name="onRefused">Called if the node's tags and metadata leave no room for the notice.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="stopped">Ends the publisher.</param>
+    public NoticePublisher(RegisterFacts keys, ISystemFacts facts, Action<MetadataLimitException> onRefused, TimeProvider time, CancellationToken stopped)
+    {
+        (_keys, _facts, _onRefused, _scheduler) = (keys, facts, onRefused, Scheduler.For(time));
+        _run = _scheduler.Start(() => RunAsync(stopped));
+    }
+
+    /// <summary>Sets the values to announce. A height of -1 means that there is no height to announce.</summary>
+    public void SetNotice(AgreementNotice notice, long height)
+    {
+        height = height < 0 ? height : height / _keys.HeightStep * _keys.HeightStep;
+        lock (_gate)
+        {
+            if (notice == _notice && height <= _height)
+            {
+                return;
+            }
+
+            (_notice, _height) = (notice, Math.Max(height, _height));
+            ScheduleNext();
+        }
+    }
+
+    private void ScheduleNext()
+    {
+        lock (_gate)
+        {
+            if (_due.CurrentCount == 0)
+            {
+                _due.Release();
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _due.Dispose();
+    }
+
+    private async Task RunAsync(CancellationToken stopped)
+    {
+        AgreementNotice? announcedNotice = null;
+        var announcedHeight = -1L;
+        var isRefused = false;
+        while (true)
+        {
+            await Strand.ResumeCall(_due.WaitAsync(CancellationToken.None), stopped).ConfigureAwait(false);
+            AgreementNotice notice;
+            long height;
+            lock (_gate)
+            {
+                (notice, height) = (_notice!, _height);
+            }
+
+            try
+            {
+                if (notice != announcedNotice)
+                {
+                    await _facts.SetAsync(_keys.Notice, notice.Encode(), stopped).ConfigureAwait(false);
+                    announcedNotice = notice;
+                }
+
+                if (height > announcedHeight)
+                {
+                    await _facts.SetAsync(_keys.Height, (ulong)height, stopped).ConfigureAwait(false);
+                    announcedHeight = height;
+                }
+
+                isRefused = false;
+            }
+            catch (MetadataLimitException e)
+            {
+                // The user's metadata leaves no room. Without its notice the node cannot take part in the agreement, so it keeps trying.
+                if (!isRefused)
+                {
+                    _onRefused(e);
+                }
+
+                isRefused = true;
+                ScheduleNext();
+            }
+
+            await _scheduler.DelayAsync(MinInterval, stopped).ConfigureAwait(false);
+        }
+    }
+}

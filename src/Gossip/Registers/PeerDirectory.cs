@@ -1,0 +1,55 @@
+using Gossip.Agreement;
+
+namespace Gossip.Registers;
+
+/// <summary>
+/// Extracts from a cluster view what the other members announce about a replicated register (the table or the lock store). Each member's
+/// <see cref="AgreementNotice"/> is decoded once and cached. Not thread-safe.
+/// </summary>
+internal sealed class PeerDirectory(RegisterFacts keys)
+{
+    private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
+
+    public IReadOnlyList<AgreementPeer> Read(ClusterView view)
+    {
+        List<AgreementPeer> peers = new(view.Members.Length);
+        foreach (var member in view.Members)
+        {
+            if (!member.IsLocal)
+            {
+                if (!_known.TryGetValue(member.Id, out var known) || !ReferenceEquals(known.Member, member))
+                {
+                    known = (member, CreatePeer(member, known.Member, known.Peer));
+                    _known[member.Id] = known;
+                }
+
+                peers.Add(known.Peer);
+            }
+        }
+
+        if (_known.Count > peers.Count)
+        {
+            foreach (var forgotten in _known.Keys.Where(id => view.Find(id) is null).ToArray())
+            {
+                _known.Remove(forgotten);
+            }
+        }
+
+        return peers;
+    }
+
+    private AgreementPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, AgreementPeer? previousPeer)
+    {
+        var notice = previousMember is not null && ReferenceEquals(previousMember.SystemFacts, member.SystemFacts) ? previousPeer!.Notice : Decode(member);
+        var presence = member.IsPresent ? PeerPresence.Present : member.State == MemberState.Left ? PeerPresence.Left : PeerPresence.Dead;
+        var height = member.SystemFacts.TryGetValue(keys.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue
+            ? (long)version
+            : 0;
+        return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height);
+    }
+
+    private AgreementNotice? Decode(ClusterMember member) =>
+        member.SystemFacts.TryGetValue(keys.Notice, out MetadataValue value) && value.TryGet(out byte[]? bytes) && bytes is not null
+            ? AgreementNotice.Read(bytes)
+            : null;
+}

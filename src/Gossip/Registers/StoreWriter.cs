@@ -1,0 +1,195 @@
+using System.Collections.Concurrent;
+using Gossip.Agreement;
+using Gossip.Primitives;
+
+namespace Gossip.Registers;
+
+/// <summary>
+/// Writes the records of an acceptor (a voter) to its store. Each reply is held back until its record and all earlier records are durable. All waiting
+/// records are flushed together (group commit). A disk that hangs delays only this acceptor's replies.
+/// </summary>
+internal sealed class StoreWriter : IAsyncDisposable
+{
+    /// <summary>The largest number of replies that can wait for the disk. Further requests are ignored, as if the network had lost them.</summary>
+    private const int MaxWaiting = 4096;
+
+    /// <summary>How long shutdown waits for a write in progress. A disk that hangs must not block the shutdown.</summary>
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// How long writes may keep failing before the node stops voting. Short failures are tolerated because, on Windows, a virus scanner can briefly prevent the
+    /// replacement of a file. A failed flush is reported at once, because it is a sign of a failing disk.
+    /// </summary>
+    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>The first delay before a failed write is retried. It doubles each time.</summary>
+    private static readonly TimeSpan RetryMin = TimeSpan.FromMilliseconds(50);
+
+    private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(5);
+
+    private readonly IAcceptorStore _store;
+    private readonly Action<DiskCondition> _onConditionChanged;
+    private readonly ConcurrentQueue<Write> _queue = new();
+    private readonly Scheduler _scheduler;
+    private readonly CancellationTokenSource _closing = new();
+    private Task _run = Task.CompletedTask;
+    private int _waiting;
+    private volatile bool _areRepliesStopped;
+
+    /// <param name="store">The store for the records.</param>
+    /// <param name="onConditionChanged">
+    /// Called when the store becomes unwritable, and again when it recovers. The acceptor sends no replies while the store is unwritable.
+    /// </param>
+    /// <param name="time">The clock.</param>
+    public StoreWriter(IAcceptorStore store, Action<DiskCondition> onConditionChanged, TimeProvider time)
+    {
+        (_store, _onConditionChanged, _scheduler) = (store, onConditionChanged, Scheduler.For(time));
+    }
+
+    /// <summary>Whether so many replies wait for the disk that the acceptor should get no further requests.</summary>
+    public bool IsFull => Volatile.Read(ref _waiting) >= MaxWaiting;
+
+    /// <summary>
+    /// Writes a record, if there is one. Calls <paramref name="onDurable"/> once that record and all earlier ones are durable. Must not be called concurrently.
+    /// </summary>
+    public void Append(AcceptorRecord? record, CheckpointRecord? checkpoint, Action onDurable)
+    {
+        if (!_store.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped))
+        {
+            onDurable(); // there is no write to wait for
+            return;
+        }
+
+        Enqueue(new Write(record, checkpoint, onDurable));
+    }
+
+    /// <summary>
+    /// Stops all replies, and marks the store as outdated. Call it when another copy of the store has been in use, because this copy lacks that copy's votes.
+    /// </summary>
+    public void MarkOutdated()
+    {
+        _areRepliesStopped = true;
+        Enqueue(new Write(null, null, () => { }, IsOutdatedMark: true));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _closing.CancelAsync().ConfigureAwait(false);
+        var closed = CloseAsync();
+        await Task.WhenAny(closed, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
+    }
+
+    private async Task CloseAsync()
+    {
+        await _run.ConfigureAwait(false);
+        await _store.DisposeAsync().ConfigureAwait(false);
+        _closing.Dispose();
+    }
+
+    private void Enqueue(Write write)
+    {
+        _queue.Enqueue(write);
+        if (Interlocked.Increment(ref _waiting) == 1)
+        {
+            _run = _scheduler.Start(RunAsync);
+        }
+    }
+
+    /// <summary>Writes until no write is waiting.</summary>
+    private async Task RunAsync()
+    {
+        List<Write> batch = [];
+        do
+        {
+            batch.Clear();
+            while (_queue.TryDequeue(out var write))
+            {
+                batch.Add(write);
+            }
+
+            try
+            {
+                await WriteBatchAsync(batch).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                // After an exception, the contents of the disk are unknown, so this acceptor must not reply again.
+                _areRepliesStopped = true;
+                if (!_closing.IsCancellationRequested)
+                {
+                    _onConditionChanged(new DiskCondition(e, IsPermanent: true));
+                }
+            }
+        }
+        while (Interlocked.Add(ref _waiting, -batch.Count) > 0);
+    }
+
+    private async ValueTask WriteBatchAsync(List<Write> batch)
+    {
+        List<AcceptorRecord> records = [.. batch.Where(write => write.Record is not null).Select(write => write.Record!)];
+        if (records.Count > 0 && !_areRepliesStopped)
+        {
+            var checkpoint = batch.FindLast(write => write.Record is not null).Checkpoint!;
+            await RetryAsync(() => _store.AppendAsync(records, () => checkpoint, CancellationToken.None)).ConfigureAwait(false);
+        }
+
+        foreach (var write in batch)
+        {
+            if (write.IsOutdatedMark)
+            {
+                await RetryAsync(() =>
+                {
+                    _store.MarkOutdated();
+                    return ValueTask.CompletedTask;
+                }).ConfigureAwait(false);
+            }
+            else if (!_areRepliesStopped)
+            {
+                write.OnDurable();
+            }
+        }
+    }
+
+    /// <summary>Retries a write while the store is unwritable. A retry can succeed once disk space is freed, or another process closes the file.</summary>
+    private async ValueTask RetryAsync(Func<ValueTask> write)
+    {
+        var isReported = false;
+        var startedAt = _scheduler.Time.GetTimestamp();
+        for (var delay = RetryMin; ; delay = delay * 2 < RetryMax ? delay * 2 : RetryMax)
+        {
+            try
+            {
+                await write().ConfigureAwait(false);
+                break;
+            }
+            catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
+            {
+                if (!isReported && (e.InnerException is DiskFlushException || _scheduler.Time.GetElapsedTime(startedAt) >= FailureTimeout))
+                {
+                    isReported = true;
+                    _onConditionChanged(new DiskCondition(e, IsPermanent: false));
+                }
+            }
+
+            await _scheduler.DelayAsync(delay, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (isReported && !_areRepliesStopped)
+        {
+            _onConditionChanged(default);
+        }
+    }
+
+    /// <param name="Record">The record to write first, or null.</param>
+    /// <param name="Checkpoint">The acceptor's complete state, including that record.</param>
+    /// <param name="OnDurable">The action to run once the write is durable.</param>
+    /// <param name="IsOutdatedMark">
+    /// Whether this write marks the store as outdated, instead of running the action. The mark is written even after replies have stopped.
+    /// </param>
+    private readonly record struct Write(AcceptorRecord? Record, CheckpointRecord? Checkpoint, Action OnDurable, bool IsOutdatedMark = false);
+}
+
+/// <summary>Whether a store can be written.</summary>
+/// <param name="Error">The reason why it cannot be written, or null.</param>
+/// <param name="IsPermanent">Whether the failure is permanent, so the write is not retried.</param>
+internal readonly record struct DiskCondition(Exception? Error, bool IsPermanent);

@@ -1,0 +1,65 @@
+using Gossip.Agreement;
+using Gossip.Tables;
+
+namespace Gossip.Registers;
+
+/// <summary>Converts the state of a node's consensus engine to the <see cref="TableStatus"/> that users and health checks see.</summary>
+internal static class TableStatusReport
+{
+    /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
+    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, ClusterView view, long now)
+    {
+        var acceptors = engine.Configuration?.Acceptors ?? [];
+        var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableAcceptorState.Serving);
+        return new TableStatus
+        {
+            Incarnation = engine.Configuration is null ? Guid.Empty : engine.Lineage.Incarnation,
+            Epoch = engine.Configuration?.Epoch ?? 0,
+            Acceptors = [.. acceptors.Select(voter => Describe(engine, setup, voter, now))],
+            IsVoter = engine.IsVoter,
+            IsCoordinator = engine.IsLeading,
+            KnownVersion = setup.Format is TableFormat ? KnownVersion(engine, view) : null,
+            Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : engine.DescribeStandbyTrouble(),
+            IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
+        };
+    }
+
+    /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
+    private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, long now)
+    {
+        var peers = engine.Peers;
+        return peers.Values.All(static peer => peer.IsPresent) && (engine.Configuration is { } configuration
+            ? configuration.Acceptors.All(voter =>
+                engine.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
+            : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
+    }
+
+    private static TableAcceptor Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)
+    {
+        var state = engine.DiagnoseVoter(voter, now).State;
+        if (voter.Node == setup.Self.Id)
+        {
+            return new TableAcceptor(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state);
+        }
+
+        // A voter is identified by its node and its storage. A restarted node may have new storage, and its notice then says nothing about the listed voter.
+        var peer = engine.Peers.GetValueOrDefault(voter.Node);
+        return new TableAcceptor(
+            voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
+    }
+
+    private static int? KnownVersion(AgreementEngine engine, ClusterView view)
+    {
+        var known = engine.Known is { State: TableState table, Lineage.IsNone: false } ? table.Version.Number : (int?)null;
+        foreach (var member in view.Members)
+        {
+            if (member.SystemFacts.TryGetValue(TableFacts.Version, out MetadataValue value) && value.TryGet(out ulong reported) && reported <= int.MaxValue
+                && !(known >= (int)reported))
+            {
+                known = (int)reported;
+            }
+        }
+
+        return known;
+    }
+}

@@ -1,0 +1,139 @@
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Runtime;
+
+/// <summary>A hook (a user's event callback) with its own queue, so that a hook that is slow, hangs or throws cannot affect the node or other hooks.</summary>
+internal sealed class HookEntry : IDisposable
+{
+    /// <summary>The maximum number of queued events. Beyond this limit, the oldest events are dropped.</summary>
+    public const int Capacity = 1024;
+
+    /// <summary>The maximum total size in bytes of the messages that queued events refer to. Beyond this limit, the newest events are dropped.</summary>
+    public const long MaxBytes = 16 << 20;
+
+    private readonly Channel<NodeEvent> _queue;
+    private readonly CancellationTokenSource _removed = new();
+    private readonly HookFeed _feed;
+    private readonly ILogger _logger;
+    private readonly Func<NodeEvent, CancellationToken, ValueTask> _hook;
+    private readonly Lock _viewGate = new();
+    private ViewFeed? _views;
+    private ClusterView? _forwardedView; // the latest view whose changes are queued
+    private long _bytes;
+
+    public HookEntry(HookFeed feed, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
+    {
+        (_feed, EventType, _hook, _logger) = (feed, eventType, hook, logger);
+        _queue = Channel.CreateBounded<NodeEvent>(
+            new BoundedChannelOptions(Capacity) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }, OnDropped);
+        _ = Task.Run(RunAsync);
+    }
+
+    /// <summary>The type of events for this hook. The hook also gets events of derived types.</summary>
+    public Type EventType { get; }
+
+    public bool Wants(Type eventType) => EventType.IsAssignableFrom(eventType);
+
+    public void Enqueue(NodeEvent nodeEvent)
+    {
+        if (Interlocked.Add(ref _bytes, SizeOf(nodeEvent)) > MaxBytes)
+        {
+            OnDropped(nodeEvent);
+        }
+        else
+        {
+            _queue.Writer.TryWrite(nodeEvent);
+        }
+    }
+
+    /// <summary>Starts forwarding member changes to the hook.</summary>
+    public void Watch(ViewFeed views)
+    {
+        Volatile.Write(ref _views, views);
+        ForwardMemberChanges();
+        _ = Task.Run(() => WatchAsync(views));
+    }
+
+    /// <summary>Queues the member changes that the hook has not been given yet. Does nothing before <see cref="Watch"/>.</summary>
+    public void ForwardMemberChanges()
+    {
+        lock (_viewGate)
+        {
+            if (Volatile.Read(ref _views)?.Current is not { } view)
+            {
+                return;
+            }
+
+            foreach (var change in ViewFeed.Compare(_forwardedView, view))
+            {
+                Enqueue(new MemberChanged(change));
+            }
+
+            _forwardedView = view;
+        }
+    }
+
+    /// <summary>Accepts no further events. The hook still receives the events that are already queued.</summary>
+    public void Complete() => _queue.Writer.TryComplete();
+
+    public void Dispose()
+    {
+        _feed.Remove(this);
+        Complete();
+        _removed.Cancel();
+    }
+
+    private static long SizeOf(NodeEvent nodeEvent) => nodeEvent switch
+    {
+        HandlerStarted started => started.Context.Size,
+        HandlerEnded ended => ended.Context.Size,
+        _ => 0,
+    };
+
+    private void OnDropped(NodeEvent nodeEvent)
+    {
+        Interlocked.Add(ref _bytes, -SizeOf(nodeEvent));
+        _feed.CountDropped();
+    }
+
+    private async Task RunAsync()
+    {
+        await foreach (var nodeEvent in _queue.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            if (_removed.IsCancellationRequested)
+            {
+                return;
+            }
+
+            Interlocked.Add(ref _bytes, -SizeOf(nodeEvent));
+            try
+            {
+                await _hook(nodeEvent, _removed.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (_removed.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception error)
+            {
+                GossipLog.HookFailed(_logger, nodeEvent.GetType().Name, error);
+            }
+        }
+    }
+
+    private async Task WatchAsync(ViewFeed views)
+    {
+        try
+        {
+            await foreach (var _ in views.ReadAsync(_removed.Token).ConfigureAwait(false))
+            {
+                ForwardMemberChanges();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The hook was removed.
+        }
+    }
+}

@@ -1,0 +1,232 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Gossip.Discovery;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Transport;
+
+namespace Gossip.Runtime;
+
+/// <summary>
+/// Joins a cluster through addresses, and returns a result for each address. Names are resolved anew for each join, and the endpoints of a name are tried
+/// in quick succession.
+/// </summary>
+internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint> self, TimeProvider time)
+{
+    /// <summary>The number of high bits that are cleared in the first join token (request id), so that incrementing the token never overflows.</summary>
+    private const int TokenHeadroomBits = 2;
+
+    private readonly ConcurrentDictionary<long, Waiter> _pending = new();
+    private readonly long[] _outcomes = new long[Enum.GetValues<JoinFailure>().Length];
+    private long _lastToken = CreateFirstToken();
+
+    /// <summary>The number of attempts by their outcome.</summary>
+    public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes =>
+        Enum.GetValues<JoinFailure>().Select(outcome => (outcome, Volatile.Read(ref _outcomes[(int)outcome])));
+
+    /// <summary>Tries all addresses at the same time.</summary>
+    public async Task<IReadOnlyList<JoinResult>> JoinAsync(IEnumerable<string> addresses, CancellationToken cancellationToken) =>
+        await Task.WhenAll(addresses.Select(address => JoinAsync(address, cancellationToken))).ConfigureAwait(false);
+
+    /// <summary>Gets the current endpoints of an address. Empty when it cannot be resolved.</summary>
+    public async Task<IReadOnlyList<NodeEndpoint>> ResolveAsync(string address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await resolver.ResolveAsync(GossipAddress.Parse(address), cancellationToken).ConfigureAwait(false);
+        }
+        catch (SeedUnresolvableException)
+        {
+            return [];
+        }
+    }
+
+    public void OnSettled(in EngineEvent settled)
+    {
+        if (_pending.TryRemove(settled.Token, out var waiter))
+        {
+            waiter.Completion.TrySetResult(settled);
+        }
+    }
+
+    /// <summary>
+    /// Handles a peer's report that the encryption keys differ, by failing the pending joins through that endpoint. The report is not authenticated. That
+    /// is acceptable, because an attacker who can forge it could just as well break the connection. The membership engine does not see the report, so a
+    /// valid answer that arrives later still takes effect.
+    /// </summary>
+    public void OnKeyMismatch(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.KeyMismatch);
+
+    /// <summary>Handles a web server that refused the bearer token.</summary>
+    public void OnTokenRefused(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.TokenRefused);
+
+    /// <summary>Handles a failed TLS connection to an endpoint.</summary>
+    public void OnTlsRefused(in NodeEndpoint endpoint, TlsRefusedException refused) => Complete(
+        endpoint,
+        refused.Fault switch
+        {
+            TlsFault.Certificate => JoinStatus.CertificateRefused,
+            TlsFault.Node => JoinStatus.NodeIdRefused,
+            _ => JoinStatus.TlsMismatch,
+        },
+        refused.Message);
+
+    private void Complete(in NodeEndpoint endpoint, JoinStatus status, string? reason = null)
+    {
+        foreach (var (token, waiter) in _pending)
+        {
+            if (waiter.Endpoint == endpoint)
+            {
+                OnSettled(new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Reason = reason });
+            }
+        }
+    }
+
+    /// <summary>Ends all joins when the node stops.</summary>
+    public void Stop()
+    {
+        foreach (var token in _pending.Keys)
+        {
+            OnSettled(new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Status = JoinStatus.Stopped });
+        }
+    }
+
+    /// <summary>Tries the endpoints of an address until one accepts the node.</summary>
+    public async Task<JoinResult> JoinAsync(string address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var endpoints = await resolver.ResolveAsync(GossipAddress.Parse(address), cancellationToken).ConfigureAwait(false);
+            return (await JoinAsync(address, endpoints, cancellationToken).ConfigureAwait(false)).Result;
+        }
+        catch (SeedUnresolvableException e)
+        {
+            Interlocked.Increment(ref _outcomes[(int)JoinFailure.Unresolvable]);
+            return new JoinResult(address, JoinFailure.Unresolvable, null, e);
+        }
+    }
+
+    /// <summary>Tries the given endpoints of an address. There must be at least one.</summary>
+    public async Task<JoinOutcome> JoinAsync(string address, IReadOnlyList<NodeEndpoint> endpoints, CancellationToken cancellationToken)
+    {
+        var others = SeedEndpoints.SelectUnknown(endpoints, self(), static _ => false);
+        if (others.Count == 0)
+        {
+            return new JoinOutcome(CreateResult(address, endpoints[0], JoinStatus.Self, null), endpoints[0]);
+        }
+
+        var outcomes = await StaggeredAttempts.RunAsync(
+            others,
+            async (endpoint, token) => new JoinOutcome(await JoinAsync(address, endpoint, token).ConfigureAwait(false), endpoint),
+            static outcome => outcome.Result.Succeeded,
+            time,
+            cancellationToken).ConfigureAwait(false);
+        return outcomes[^1].Result.Succeeded ? outcomes[^1] : JoinOutcome.CombineFailures(address, outcomes);
+    }
+
+    /// <summary>Tries one endpoint of an address.</summary>
+    private async Task<JoinResult> JoinAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
+    {
+        var result = await JoinAndCountAsync().ConfigureAwait(false);
+
+        // After a StaleGeneration answer, the node raises its generation, which ends its other pending joins as Stopped. Both cases get one retry.
+        return result.Failure is JoinFailure.StaleGeneration or JoinFailure.Stopped ? await JoinAndCountAsync().ConfigureAwait(false) : result;
+
+        async Task<JoinResult> JoinAndCountAsync()
+        {
+            var attempt = await JoinOnceAsync(address, endpoint, cancellationToken).ConfigureAwait(false);
+            Interlocked.Increment(ref _outcomes[(int)attempt.Failure]);
+            return attempt;
+        }
+    }
+
+    private async Task<JoinResult> JoinOnceAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
+    {
+        var token = Interlocked.Increment(ref _lastToken);
+        var waiter = new Waiter(endpoint);
+        _pending[token] = waiter;
+        try
+        {
+            await pump.CallAsync(
+                (engine, now) =>
+                {
+                    engine.Join(now, endpoint, token);
+                    return true;
+                },
+                cancellationToken).ConfigureAwait(false);
+            var settled = await waiter.Completion.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return CreateResult(address, endpoint, settled.Status, settled.Subject, settled.Reason);
+        }
+        catch (GossipStateException)
+        {
+            return CreateResult(address, endpoint, JoinStatus.Stopped, null); // the node has stopped
+        }
+        finally
+        {
+            _pending.TryRemove(token, out _);
+        }
+    }
+
+    /// <summary>
+    /// Generates the first join token, the number that ties an answer to its join request. It is random, so that a replayed answer to an earlier run's
+    /// request does not match.
+    /// </summary>
+    private static long CreateFirstToken()
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        RandomNumberGenerator.Fill(bytes);
+        return (long)(BinaryPrimitives.ReadUInt64BigEndian(bytes) >> TokenHeadroomBits);
+    }
+
+    private static JoinResult CreateResult(string address, NodeEndpoint endpoint, JoinStatus status, NodeInstance? acceptedBy, string? reason = null)
+    {
+        var (failure, problem) = status switch
+        {
+            JoinStatus.Accepted => (JoinFailure.None, ""),
+            JoinStatus.Unreachable when !endpoint.HasSocket => (JoinFailure.Unreachable,
+                "no gossip node answers at this URL. Check that the remote application is running and maps gossip at this path (MapGossip, "
+                + "AddGossipWebListener). If it sets AllowedNetworks, they must contain this node's address or the proxy's. "
+                + "If a proxy does not support WebSockets, write http:// instead of ws://, or https:// instead of wss://."),
+            JoinStatus.Unreachable => (JoinFailure.Unreachable,
+                "no process accepts TCP connections there. Check that the remote node is running and that no firewall blocks TCP and UDP on its port. "
+                + "If it is on another machine, it must listen beyond loopback (BindAddress). "
+                + "If it sets AllowedNetworks, they must contain this node's address."),
+            JoinStatus.TimedOut => (JoinFailure.TimedOut,
+                "a process accepted the connection but did not answer. Check that the port belongs to a gossip node and that both nodes have the same "
+                + "EncryptionKeys. If the remote node sets AllowedNetworks, they must contain this node's address."),
+            JoinStatus.ClusterMismatch => (JoinFailure.ClusterMismatch,
+                "the node there belongs to another cluster. Give both the same ClusterName and ServiceId."),
+            JoinStatus.VersionMismatch => (JoinFailure.VersionMismatch,
+                $"{reason ?? "the node there does not accept this version"}. Check the library's version and ApplicationVersion on both sides."),
+            JoinStatus.Self => (JoinFailure.Self, "it is this node itself. Add the address of another node."),
+            JoinStatus.DuplicateId => (JoinFailure.DuplicateId,
+                "another running process has this node's identity. Give each process its own NodeId and its own Table.DataDirectory, not a copy. "
+                + "If the other process is an earlier run of this node that has just ended, it will be declared dead within seconds, and this node retries."),
+            JoinStatus.StaleGeneration => (JoinFailure.StaleGeneration,
+                "the cluster knows a later generation of this node, because this node's clock went back. The node raises its generation and retries."),
+            JoinStatus.Full => (JoinFailure.Full, "the member table of the node there is full. Raise MaxMembers on every node."),
+            JoinStatus.NotReady => (JoinFailure.NotReady,
+                "the node there has not joined its own cluster yet, so it cannot tell whether all members support this node's protocol. This node retries."),
+            JoinStatus.KeyMismatch => (JoinFailure.KeyMismatch,
+                "the two nodes cannot decrypt each other's packets. Compare EncryptionKeys, ClusterName and ServiceId on both sides. "
+                + "If keys were changed while this node was down, put the current key first in its EncryptionKeys."),
+            JoinStatus.TokenRefused => (JoinFailure.TokenRefused,
+                "the web server there refuses this node's bearer token. Give every node the same Web.Token. "
+                + "If a proxy requires its own token, exempt this path in the proxy."),
+            JoinStatus.TlsMismatch => (JoinFailure.TlsMismatch, reason),
+            JoinStatus.CertificateRefused => (JoinFailure.CertificateRefused, reason),
+            JoinStatus.NodeIdRefused => (JoinFailure.NodeIdRefused, reason),
+            _ => (JoinFailure.Stopped, "the node left or stopped meanwhile."),
+        };
+        return failure == JoinFailure.None
+            ? new JoinResult(address, failure, acceptedBy, null)
+            : new JoinResult(
+                address, failure, null, new GossipJoinException(failure, $"Cannot join through {UntrustedText.Clean(address)} ({endpoint}): {problem}"));
+    }
+
+    /// <summary>A caller that waits for the outcome of a join through an endpoint.</summary>
+    private sealed record Waiter(NodeEndpoint Endpoint)
+    {
+        public TaskCompletionSource<EngineEvent> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

@@ -1,0 +1,87 @@
+using System.Collections.Concurrent;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Transport;
+using Gossip.Wire;
+
+namespace Gossip.Runtime;
+
+/// <summary>Sends the membership engine's packets, and tracks which node is at the other end of each connection.</summary>
+internal sealed class PumpLinks(ITransport transport) : IClientLinks
+{
+    private readonly ConcurrentDictionary<long, (ITransportConnection Connection, NodeInstance Peer)> _connections = new();
+
+    // The latest connection of each node. It never has more entries than _connections.
+    private readonly ConcurrentDictionary<NodeId, (ITransportConnection Connection, NodeInstance Peer)> _latestByNode = new();
+
+    /// <summary>Records the sender of a connection's first packet as the connection's peer.</summary>
+    public void Add(ITransportConnection connection, NodeInstance peer)
+    {
+        if (_connections.TryAdd(connection.Id, (connection, peer)))
+        {
+            _latestByNode[peer.Id] = (connection, peer);
+        }
+    }
+
+    public void Remove(ITransportConnection connection)
+    {
+        if (_connections.TryRemove(connection.Id, out var known))
+        {
+            _latestByNode.TryRemove(new KeyValuePair<NodeId, (ITransportConnection, NodeInstance)>(known.Peer.Id, known));
+        }
+    }
+
+    public NodeInstance? Find(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Peer : null;
+
+    public bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet) =>
+        _latestByNode.TryGetValue(to.Id, out var latest) && latest.Peer == to && latest.Connection.TrySend(packet);
+
+    public void Transmit(Outbox outbox)
+    {
+        foreach (var transmit in outbox.Transmits)
+        {
+            var packet = outbox.Bytes(transmit);
+            switch (transmit.Path)
+            {
+                case TransmitPath.Datagram:
+                    _ = transport.TrySendDatagram(transmit.To, packet);
+                    break;
+                case TransmitPath.Stream:
+                    // The result is ignored, because a full send queue says nothing about the peer's health. The protocol tolerates lost packets.
+                    _ = transport.TrySendFrame(transmit.To, packet);
+                    break;
+                default:
+                    // This is a reply on the connection that the request arrived on. If the connection has closed, the requester notices that itself.
+                    if (_connections.TryGetValue(transmit.ConnectionId, out var known))
+                    {
+                        known.Connection.TrySend(packet);
+                    }
+
+                    break;
+            }
+        }
+    }
+
+    /// <summary>Binds an accepted connection to the member that sent a packet on it. Frames to that member can then use the connection.</summary>
+    public void Bind(in PumpItem item, MemberTable table)
+    {
+        if (item.ConnectionId != 0
+            && item.Endpoint.IsNone
+            && _connections.TryGetValue(item.ConnectionId, out var known)
+            && PacketHeader.TryRead(item.Buffer, out var header)
+            && table.TryFind(header.Sender.Id, out var member)
+            && member.Instance == header.Sender)
+        {
+            transport.BindConnection(known.Connection, member.Endpoint);
+        }
+    }
+
+    /// <summary>
+    /// Closes the connections to a dead node, because TCP could retransmit for minutes. If another node, or a newer generation of the dead node, has the same
+    /// address, its connections stay open.
+    /// </summary>
+    public void Disconnect(NodeInstance dead, in NodeEndpoint endpoint) => transport.Disconnect(
+        endpoint,
+        connection => _connections.TryGetValue(connection.Id, out var known) && known.Peer != dead,
+        new IOException($"Member {dead} is dead."));
+}

@@ -1,0 +1,97 @@
+using Gossip.Primitives;
+
+namespace Gossip.Runtime;
+
+/// <summary>
+/// Wakes the pump (the membership engine's processing loop) at the engine's next deadline. Usually no timer is needed: the thread that reads datagrams (the
+/// reader) ends its wait at the deadline, and runs the pump itself. A timer costs more, because it wakes two other threads. It is therefore used only if
+/// the deadline moves earlier while the reader waits, or if there is no reader.
+/// </summary>
+internal sealed class PumpTimer : IAsyncDisposable
+{
+    /// <summary>
+    /// The maximum padding that is added to a timer's delay. Timers can fire early by their clock's resolution: 4 ms on Linux, 16 ms on Windows. Without
+    /// padding, the timer would fire several times for the remaining milliseconds.
+    /// </summary>
+    private static readonly long MaxPadding = TimeSpan.FromMilliseconds(4).Ticks;
+
+    /// <summary>Limits the padding to 1 / <c>PaddingDivisor</c> of the delay.</summary>
+    private const int PaddingDivisor = 16;
+
+    private readonly PumpClock _clock;
+    private readonly bool _isRealTime;
+    private readonly ITimer _timer;
+    private long _deadline = long.MaxValue;
+    private long _armedDeadline = long.MaxValue;
+    private long _readerWakeTime = long.MaxValue;
+    private bool _hasReader;
+    private bool _isReaderBusy;
+
+    public PumpTimer(TimeProvider time, PumpClock clock, Action onFired)
+    {
+        _clock = clock;
+        _isRealTime = ReferenceEquals(time, TimeProvider.System); // a socket wait always uses the system clock
+        _timer = Scheduler.For(time).Time.CreateTimer(
+            _ =>
+            {
+                Volatile.Write(ref _armedDeadline, long.MaxValue); // the timer may have fired early; the next run of the pump sets it again
+                onFired();
+            },
+            null,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Sets the deadline. Called by the thread that runs the pump.</summary>
+    public void Arm(long deadline)
+    {
+        Volatile.Write(ref _deadline, deadline);
+        Interlocked.MemoryBarrier(); // the reader writes _readerWakeTime and then reads _deadline, so at least one thread sees the other's write
+        if (Volatile.Read(ref _isReaderBusy) || Volatile.Read(ref _readerWakeTime) <= deadline)
+        {
+            return;
+        }
+
+        var now = _clock.Ticks;
+        if (deadline == Volatile.Read(ref _armedDeadline) && deadline > now)
+        {
+            return;
+        }
+
+        Volatile.Write(ref _armedDeadline, deadline);
+        _timer.Change(deadline == long.MaxValue ? Timeout.InfiniteTimeSpan : GetPaddedDelay(deadline - now), Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Reports that the reader is busy. It checks the deadline before it waits again.</summary>
+    public void OnReaderBusy() => Volatile.Write(ref _isReaderBusy, Volatile.Read(ref _hasReader));
+
+    /// <summary>Reports that the reader is about to wait, and returns how long it may wait.</summary>
+    public TimeSpan BeginReaderWait(TimeSpan maxWait)
+    {
+        if (!_isRealTime)
+        {
+            return maxWait;
+        }
+
+        Volatile.Write(ref _hasReader, true);
+        Volatile.Write(ref _isReaderBusy, false);
+        while (true)
+        {
+            var now = _clock.Ticks;
+            var deadline = Volatile.Read(ref _deadline);
+            var wakeTime = Math.Min(deadline, now + maxWait.Ticks);
+            Volatile.Write(ref _readerWakeTime, wakeTime);
+            Interlocked.MemoryBarrier();
+            if (Volatile.Read(ref _deadline) == deadline)
+            {
+                // Waits are truncated to milliseconds.
+                return wakeTime <= now ? TimeSpan.Zero : TimeSpan.FromTicks(wakeTime - now + TimeSpan.TicksPerMillisecond);
+            }
+        }
+    }
+
+    public ValueTask DisposeAsync() => _timer.DisposeAsync();
+
+    private static TimeSpan GetPaddedDelay(long ticks) =>
+        TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, ticks + Math.Min(MaxPadding, ticks / PaddingDivisor)));
+}

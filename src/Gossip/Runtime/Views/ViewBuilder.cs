@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using Gossip.Engine;
+
+namespace Gossip.Runtime;
+
+/// <summary>Converts the membership engine's member table to the immutable views that users see. Unchanged members keep their snapshot.</summary>
+internal static class ViewBuilder
+{
+    /// <summary>The key under which a node gossips its application version, among the library's internal values.</summary>
+    public const string ApplicationVersionKey = "app-version";
+
+    public static ClusterView Build(MemberTable table, long version)
+    {
+        var members = ImmutableArray.CreateBuilder<ClusterMember>(table.Count);
+        foreach (var member in table.All)
+        {
+            if ((member.Traits & MemberTraits.Forgotten) == MemberTraits.None)
+            {
+                members.Add(Snapshot(member));
+            }
+        }
+
+        members.Sort(static (a, b) => a.Id.CompareTo(b.Id));
+        return new ClusterView(version, Snapshot(table.Local), members.DrainToImmutable());
+    }
+
+    public static ClusterMember Snapshot(Member member) => member.Snapshot ??= new ClusterMember
+    {
+        Instance = member.Instance,
+        Address = member.Endpoint.SocketPart.ToIPEndPoint(),
+        Web = member.Endpoint.Web,
+        State = member.State,
+        Incarnation = member.Incarnation,
+        TcpOnly = member.StreamOnly,
+        IsLocal = member.Slot == MemberTable.LocalSlot,
+        Protocol = member.Versions,
+        Features = FeatureNames.Of(member.Features),
+        Tags = member.Facts.Tags,
+        Metadata = member.Facts.Metadata,
+        SystemFacts = member.Facts.System,
+        ApplicationVersion = member.Facts.TryGet(FactKind.System, ApplicationVersionKey, out var version) ? version.ToString() ?? "" : "",
+    };
+}

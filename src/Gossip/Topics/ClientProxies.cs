@@ -1,0 +1,264 @@
+using Gossip.Messaging;
+using Gossip.Runtime;
+
+namespace Gossip.Topics;
+
+/// <summary>
+/// The member side of subscribing through a proxy. Clients are not in the members' views, so this member subscribes on their behalf and forwards
+/// publications to them. A client must renew its subscriptions periodically. The subscriptions end when its connection closes or the renewals stop.
+/// </summary>
+internal sealed class ClientProxies(INodeContext host, MessageSender sender, LocalSubscriptions local, InterestAnnouncer announcer, CancellationToken stopped)
+{
+    /// <summary>How long a client's subscriptions last without a renewal. A client that is silent for longer has probably switched to another member.</summary>
+    public static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
+
+    /// <summary>The maximum number of clients for which this member subscribes.</summary>
+    public const int MaxClients = 1024;
+
+    private static readonly TimeSpan ExpiryCheckPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The longest time that the reply to a client is delayed while the other members confirm its subscriptions. It is short, because a waiting
+    /// request occupies a handler slot.
+    /// </summary>
+    private static readonly TimeSpan MaxReplyDelay = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<NodeInstance, Proxy> _proxies = [];
+    private bool _isExpiryCheckRunning;
+
+    /// <summary>Handles a client's complete list of subscriptions. Replies with the latest version that all members have confirmed.</summary>
+    public ValueTask<MessagePayload> OnInterestsAsync(MessageContext context) => RenewAsync(context, isFullList: true);
+
+    /// <summary>
+    /// Handles the latest changes to a client's subscriptions, or a renewal without changes. Refuses the request if this member has missed earlier
+    /// changes. The client then sends all its subscriptions.
+    /// </summary>
+    public ValueTask<MessagePayload> OnChangesAsync(MessageContext context) => RenewAsync(context, isFullList: false);
+
+    private async ValueTask<MessagePayload> RenewAsync(MessageContext context, bool isFullList)
+    {
+        if (!InterestFormat.TryReadChanges(context.Payload.Encoded.Span, out var version, out var changes))
+        {
+            host.Logger.MalformedInterests(context.Sender);
+            throw new AnswerException(Answer.Refused("malformed interests"));
+        }
+
+        Proxy proxy;
+        lock (_gate)
+        {
+            if (!_isExpiryCheckRunning)
+            {
+                // Start the expiry check first. The code below may add the client and then refuse its request, and that client must still expire.
+                _isExpiryCheckRunning = true;
+                _ = RunExpiryChecksAsync();
+            }
+
+            proxy = FindOrAdd(context.Sender);
+            proxy.RenewedAt = host.TimeProvider.GetTimestamp();
+            if (version > proxy.Version)
+            {
+                ApplyChanges(proxy, isFullList ? ComputeChanges(proxy, changes) : SelectUnapplied(proxy, version, changes));
+                proxy.Version = version;
+            }
+
+            if (proxy.ConfirmedVersion < proxy.Version && proxy.AnnounceTask.IsCompleted)
+            {
+                proxy.AnnounceTask = AnnounceAsync(proxy, proxy.Version, local.Version);
+            }
+        }
+
+        await proxy.AnnounceTask.WaitAsync(MaxReplyDelay, host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            return MessagePayload.FromBytes(InterestFormat.EncodeVersion(proxy.ConfirmedVersion));
+        }
+    }
+
+    private Proxy FindOrAdd(NodeInstance client)
+    {
+        if (!IsConnected(client) || host.View.Find(client.Id) is not null)
+        {
+            throw new AnswerException(Answer.Refused("the sender is not a client that is connected to this member"));
+        }
+
+        if (!_proxies.TryGetValue(client, out var proxy))
+        {
+            if (_proxies.Count == MaxClients)
+            {
+                throw new AnswerException(Answer.Refused($"this member already subscribes for {MaxClients} clients"));
+            }
+
+            proxy = new Proxy(sender, client);
+            _proxies.Add(client, proxy);
+        }
+
+        return proxy;
+    }
+
+    private bool IsConnected(NodeInstance client) => host.Clients.Find(client.Id) == client;
+
+    /// <summary>Computes the changes that replace the client's current subscriptions with the given ones.</summary>
+    private static List<InterestChange> ComputeChanges(Proxy proxy, InterestChange[] interests)
+    {
+        var wanted = interests.Select(static change => change.Interest).ToHashSet();
+        return
+        [
+            .. wanted.Select(static interest => new InterestChange(interest, IsWithdrawn: false)),
+            .. proxy.Subscriptions.Keys.Where(interest => !wanted.Contains(interest))
+                .Select(static interest => new InterestChange(interest, IsWithdrawn: true)),
+        ];
+    }
+
+    /// <summary>Selects the changes that this member has not applied yet, keeping only the last change to each subscription.</summary>
+    private static List<InterestChange> SelectUnapplied(Proxy proxy, ulong version, InterestChange[] changes) =>
+        version - proxy.Version <= (ulong)changes.Length
+            ? [.. changes.TakeLast((int)(version - proxy.Version)).Reverse().DistinctBy(static change => change.Interest)]
+            : throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
+
+    /// <summary>Applies changes to a client's subscriptions, either all of them or none. Additions come first, because only they can fail.</summary>
+    private void ApplyChanges(Proxy proxy, List<InterestChange> changes)
+    {
+        List<TopicSubscription> added = [];
+        try
+        {
+            foreach (var (interest, _) in changes.Where(change => !change.IsWithdrawn && !proxy.Subscriptions.ContainsKey(change.Interest)))
+            {
+                var subscription = new TopicSubscription(interest, proxy.ConsumerOf(interest), static _ => default);
+                local.Add(subscription);
+                added.Add(subscription);
+            }
+        }
+        catch (SubscriptionLimitException e)
+        {
+            added.ForEach(subscription => local.Remove(subscription));
+            throw new AnswerException(
+                Answer.Refused($"the subscription limit covers the member's own subscriptions and those of all its clients. {e.Message}"));
+        }
+
+        foreach (var (interest, _) in changes.Where(static change => change.IsWithdrawn))
+        {
+            if (proxy.Subscriptions.Remove(interest, out var withdrawn))
+            {
+                local.Remove(withdrawn);
+            }
+        }
+
+        added.ForEach(subscription => proxy.Subscriptions.Add(subscription.Interest, subscription));
+    }
+
+    private async Task AnnounceAsync(Proxy proxy, ulong version, ulong localVersion)
+    {
+        var isConfirmed = false;
+        try
+        {
+            isConfirmed = (await announcer.AnnounceAsync(localVersion, AnnounceTimeout, stopped).ConfigureAwait(false)).IsEmpty;
+            await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GossipException or OperationCanceledException)
+        {
+            isConfirmed = false; // the client will ask again
+        }
+
+        lock (_gate)
+        {
+            proxy.ConfirmedVersion = isConfirmed ? version : proxy.ConfirmedVersion;
+        }
+    }
+
+    private async Task RunExpiryChecksAsync()
+    {
+        try
+        {
+            for (var hasProxies = true; hasProxies;)
+            {
+                await Task.Delay(ExpiryCheckPeriod, host.TimeProvider, stopped).ConfigureAwait(false);
+                lock (_gate)
+                {
+                    foreach (var (client, proxy) in _proxies
+                        .Where(pair => !IsConnected(pair.Key) || host.TimeProvider.GetElapsedTime(pair.Value.RenewedAt) > Lease)
+                        .ToArray())
+                    {
+                        proxy.RemoveSubscriptions(local);
+                        _proxies.Remove(client);
+                    }
+
+                    _isExpiryCheckRunning = hasProxies = _proxies.Count > 0;
+                }
+
+                await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is GossipException or OperationCanceledException)
+        {
+            lock (_gate)
+            {
+                _isExpiryCheckRunning = false; // unless the node is stopping, the next client request restarts the check
+            }
+        }
+    }
+
+    private sealed class Proxy(MessageSender sender, NodeInstance client)
+    {
+        /// <summary>All subscriptions without a queue group share one consumer, so the client gets each publication once.</summary>
+        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, client, group: null);
+
+        public ulong Version { get; set; }
+
+        public ulong ConfirmedVersion { get; set; }
+
+        public Task AnnounceTask { get; set; } = Task.CompletedTask;
+
+        public long RenewedAt { get; set; }
+
+        public Dictionary<Interest, TopicSubscription> Subscriptions { get; } = [];
+
+        public ForwardingConsumer ConsumerOf(in Interest interest) =>
+            interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
+
+        public void RemoveSubscriptions(LocalSubscriptions local)
+        {
+            foreach (var subscription in Subscriptions.Values)
+            {
+                local.Remove(subscription);
+            }
+        }
+    }
+}
+
+/// <summary>Forwards publications to a client.</summary>
+internal sealed class ForwardingConsumer(MessageSender sender, NodeInstance client, string? group) : ITopicConsumer
+{
+    public bool TryReserve(int size) => true;
+
+    public void Release(int size)
+    {
+        // Nothing was reserved.
+    }
+
+    public async ValueTask<MessagePayload> HandleAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        if (context.Sender == client && group is null)
+        {
+            return default; // the client published it, and has passed it to its own subscriptions
+        }
+
+        var publication = new Publication(
+            context.Topic!, context.Type, context.Payload, GroupsOnly: group is not null, group is null ? [] : [new GroupRecipient(group, client.Id)])
+        {
+            Origin = context.Sender,
+        };
+        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true };
+        var result = await sender.SendAsync(
+            Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
+        return result.Targets[0] switch
+        {
+            { Succeeded: true } => default,
+            { Outcome: SendOutcome.Unreachable } => throw new AnswerException(Answer.Refused($"client {client} cannot be reached")),
+            { Outcome: SendOutcome.TimedOut or SendOutcome.Left } uncertain =>
+                throw new AnswerException(new Answer(SendOutcome.Failed, $"client {client}: {uncertain.Error}")),
+            var answered => throw new AnswerException(new Answer(answered.Outcome, answered.Error)),
+        };
+    }
+}

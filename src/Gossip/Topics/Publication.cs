@@ -1,0 +1,158 @@
+using System.Text;
+using Gossip.Wire;
+
+namespace Gossip.Topics;
+
+/// <summary>The node that was chosen for a queue group.</summary>
+internal readonly record struct GroupRecipient(string Group, NodeId Node);
+
+/// <summary>
+/// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="GroupRecipients"/>). Each recipient picks
+/// its own groups from that list, so the same bytes can be sent to all recipients.
+/// </summary>
+internal readonly record struct Publication(string Topic, int Type, MessagePayload Payload, bool GroupsOnly, IReadOnlyList<GroupRecipient> GroupRecipients)
+{
+    private const int TopicField = 1;
+    private const int TypeField = 2;
+    private const int CodecField = 3;
+    private const int PayloadField = 4;
+    private const int GroupsOnlyField = 5;
+    private const int GroupRecipientField = 6;
+    private const int OriginField = 7;
+    private const int OriginGenerationField = 8;
+    private const int GroupField = 1;
+    private const int NodeField = 2;
+
+    /// <summary>An upper bound for the size of all fields except the topic, the payload and the <see cref="GroupRecipient"/> entries, in bytes.</summary>
+    private const int MaxFraming = 96;
+
+    /// <summary>An upper bound for the size of one <see cref="GroupRecipient"/> entry, in bytes.</summary>
+    private const int MaxGroupRecipientSize = TopicLimits.MaxGroupBytes + NodeId.Size + 16;
+
+    /// <summary>The original publisher, if a member forwards the publication to a client. The default value if the sender is the publisher.</summary>
+    public NodeInstance Origin { get; init; }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var size = MaxFraming + TopicLimits.MaxTopicBytes + Payload.Size + (GroupRecipients.Count * MaxGroupRecipientSize);
+        return WireEncoding.Encode(
+            this,
+            static (ref WireWriter writer, Publication publication) =>
+            {
+                writer.Text(TopicField, publication.Topic);
+                writer.Number(TypeField, publication.Type);
+                writer.Number(CodecField, (int)publication.Payload.Kind);
+                writer.Bytes(PayloadField, publication.Payload.Encoded.Span);
+                writer.Flag(GroupsOnlyField, publication.GroupsOnly);
+                if (publication.Origin != default)
+                {
+                    writer.Id(OriginField, publication.Origin.Id);
+                    writer.Number(OriginGenerationField, publication.Origin.Generation);
+                }
+
+                foreach (var recipient in publication.GroupRecipients)
+                {
+                    var mark = writer.Begin(GroupRecipientField);
+                    writer.Text(GroupField, recipient.Group);
+                    writer.Id(NodeField, recipient.Node);
+                    writer.End(mark);
+                }
+            },
+            size);
+    }
+
+    /// <summary>
+    /// Parses untrusted input. Keeps only the queue groups for which <paramref name="self"/> was chosen. The payload is a slice of
+    /// <paramref name="source"/>, not a copy.
+    /// </summary>
+    public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication)
+    {
+        publication = default;
+        var topic = "";
+        var (type, codec) = (0, 0);
+        var groupsOnly = false;
+        NodeId origin = default;
+        var originGeneration = 0UL;
+        ReadOnlyMemory<byte> payload = default;
+        List<GroupRecipient> recipients = [];
+        var reader = new WireReader(source.Span);
+        while (reader.Next())
+        {
+            switch (reader.Field)
+            {
+                case TopicField:
+                    reader.Read(ref topic, TopicLimits.MaxTopicBytes);
+                    break;
+                case TypeField:
+                    reader.Read(ref type);
+                    break;
+                case CodecField:
+                    reader.Read(ref codec);
+                    break;
+                case PayloadField when source.Span.Overlaps(reader.Bytes, out var offset):
+                    payload = source.Slice(offset, reader.Bytes.Length);
+                    break;
+                case GroupsOnlyField:
+                    reader.Read(ref groupsOnly);
+                    break;
+                case OriginField:
+                    reader.Read(ref origin);
+                    break;
+                case OriginGenerationField:
+                    reader.Read(ref originGeneration);
+                    break;
+                case GroupRecipientField:
+                    if (!TryReadGroupRecipient(reader.Bytes, self, recipients))
+                    {
+                        return false;
+                    }
+
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients)
+        {
+            Origin = new NodeInstance(origin, originGeneration),
+        };
+        return !reader.Malformed
+            && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
+            && codec is > 0 and <= MessageTypeRegistry.MaxCodec
+            && TopicSyntax.FindError(topic, isPattern: false, out _) is null;
+    }
+
+    private static bool TryReadGroupRecipient(ReadOnlySpan<byte> source, NodeId self, List<GroupRecipient> recipients)
+    {
+        ReadOnlySpan<byte> group = default;
+        NodeId node = default;
+        var reader = new WireReader(source);
+        while (reader.Next())
+        {
+            switch (reader.Field)
+            {
+                case GroupField:
+                    reader.Read(ref group);
+                    break;
+                case NodeField:
+                    reader.Read(ref node);
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        if (reader.Malformed || group.Length is 0 or > TopicLimits.MaxGroupBytes || recipients.Count == TopicLimits.MaxSubscriptions)
+        {
+            return false; // malformed, or more groups than a node can subscribe to
+        }
+
+        if (node == self)
+        {
+            recipients.Add(new GroupRecipient(Encoding.UTF8.GetString(group), node));
+        }
+
+        return true;
+    }
+}

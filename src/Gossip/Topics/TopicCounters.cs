@@ -1,0 +1,24 @@
+namespace Gossip.Topics;
+
+/// <summary>The counters behind the topic metrics. They count from the start of the node.</summary>
+internal sealed class TopicCounters
+{
+    private long _published;
+    private long _delivered;
+    private long _failovers;
+
+    /// <summary>The number of publications that this node published, including those without subscribers.</summary>
+    public long Published => Interlocked.Read(ref _published);
+
+    /// <summary>The number of publications handled on this node, counted once for each subscription that handled them.</summary>
+    public long Delivered => Interlocked.Read(ref _delivered);
+
+    /// <summary>The number of times that a publication failed over to the next node of a queue group.</summary>
+    public long Failovers => Interlocked.Read(ref _failovers);
+
+    public void CountPublished() => Interlocked.Increment(ref _published);
+
+    public void CountDelivered() => Interlocked.Increment(ref _delivered);
+
+    public void CountFailovers(int count) => Interlocked.Add(ref _failovers, count);
+}

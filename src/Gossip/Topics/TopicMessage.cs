@@ -1,0 +1,36 @@
+namespace Gossip.Topics;
+
+/// <summary>
+/// The message type numbers that topics use, from the range reserved for this library. An interest is a subscription's pattern and queue group.
+/// </summary>
+internal static class TopicMessage
+{
+    /// <summary>
+    /// A request that carries all of the sender's subscriptions. The reply is the version of these subscriptions that the receiver has afterwards.
+    /// </summary>
+    public const int Interests = 16;
+
+    /// <summary>A request that asks the receiver for its subscriptions.</summary>
+    public const int GetInterests = 17;
+
+    /// <summary>A message that carries a publication.</summary>
+    public const int Publication = 18;
+
+    /// <summary>
+    /// A request that carries all of a client's subscriptions. The reply is the latest version of these subscriptions that all members have
+    /// confirmed.
+    /// </summary>
+    public const int ClientInterests = 19;
+
+    /// <summary>
+    /// A request that carries the latest changes to the sender's subscriptions. The reply is the same as for <see cref="Interests"/>. Only nodes with
+    /// <see cref="Engine.NodeFeatures.InterestChanges"/> understand this request.
+    /// </summary>
+    public const int InterestChanges = 20;
+
+    /// <summary>
+    /// A request that carries the latest changes to a client's subscriptions. A request without changes only renews the subscriptions. The reply is
+    /// the same as for <see cref="ClientInterests"/>. Only nodes with <see cref="Engine.NodeFeatures.InterestChanges"/> understand this request.
+    /// </summary>
+    public const int ClientInterestChanges = 21;
+}
