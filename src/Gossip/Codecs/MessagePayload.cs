@@ -107,6 +107,10 @@ public readonly struct MessagePayload
         _ => new(PayloadKind.MessagePack, MessagePackCodec.EncodePlain(value)),
     };
 
+    /// <summary>Creates a payload from text, a number, bytes or an object of your own, as a node with the default codec encodes it.</summary>
+    /// <exception cref="PayloadException">The value cannot be encoded, or could not be read back. With trimming, pass a codec and a contract.</exception>
+    public static MessagePayload From<T>(T value) => FromUnregistered(value, MessagePackCodec.Default);
+
     /// <summary>Creates a payload by encoding an object with a codec.</summary>
     /// <typeparam name="T">The type of the object.</typeparam>
     /// <param name="value">The object.</param>
@@ -225,7 +229,7 @@ public readonly struct MessagePayload
         return codec.Decode(Encoded, contract);
     }
 
-    /// <summary>Creates a payload as <see cref="From"/> does, but in memory that is valid only until <see cref="Return"/>.</summary>
+    /// <summary>Creates a payload as <c>From</c> does, but in memory that is valid only until <see cref="Return"/>.</summary>
     internal static MessagePayload Borrow<T>(T value, IMessageCodec codec, JsonTypeInfo<T>? contract, out ArrayBufferWriter<byte> buffer)
     {
         ArgumentNullException.ThrowIfNull(codec);
@@ -238,6 +242,12 @@ public readonly struct MessagePayload
         codec.Encode(buffer, value, contract);
         return new(codec.Kind, buffer.WrittenMemory);
     }
+
+    /// <summary>Encodes a value whose type is not registered. Text and bytes stay what they are, even if they are declared as <see cref="object"/>.</summary>
+    internal static MessagePayload FromUnregistered<T>(T value, IMessageCodec codec) =>
+        value is MessagePayload encoded ? encoded
+        : TryFromBuiltInType(value, out var payload) || value is string or byte[] or JsonElement ? payload
+        : From(value, codec, PayloadContracts.ForUnregistered<T>(codec));
 
     /// <summary>Returns a borrowed buffer, so that this thread can reuse it for its next payload. Large buffers are not kept.</summary>
     internal static void Return(ArrayBufferWriter<byte>? buffer)

@@ -12,12 +12,49 @@ namespace Gossip.Codecs;
 /// </summary>
 internal static class PayloadContracts
 {
+    public const string NeedsReflection =
+        "The members of the type are found by reflection. In a one-file script, add the line '#:property PublishAot=false'. "
+        + "With trimming or native AOT, call Register(number, JsonTypeInfo<T>) for the type.";
+
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> CompletedOptions = [];
+    private static JsonSerializerOptions? _reflected;
 
     /// <summary>Creates the contract of a type by reflection.</summary>
-    [RequiresUnreferencedCode("Finds the contract of T by reflection.")]
-    [RequiresDynamicCode("Finds the contract of T by reflection.")]
-    public static JsonTypeInfo<T> Reflect<T>() => (JsonTypeInfo<T>)Complete(JsonSerializerOptions.Web).GetTypeInfo(typeof(T));
+    /// <remarks>
+    /// A one-file script turns JSON's reflection off, because it would be published as native AOT. But <c>dotnet run</c> trims nothing, and only that command
+    /// sets the path of the script.
+    /// </remarks>
+    [RequiresUnreferencedCode(NeedsReflection)]
+    [RequiresDynamicCode(NeedsReflection)]
+    public static JsonTypeInfo<T> Reflect<T>() => JsonSerializer.IsReflectionEnabledByDefault || AppContext.GetData("EntryPointFilePath") is not null
+        ? (JsonTypeInfo<T>)Complete(_reflected ??= new(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() })
+            .GetTypeInfo(typeof(T))
+        : throw new NotSupportedException(NeedsReflection);
+
+    /// <summary>
+    /// Gets the contract of a type that is not registered, and checks the type as a registration does. Returns null without reflection, which is enough for
+    /// simple types such as numbers.
+    /// </summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns IsReflectionEnabledByDefault off.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Native AOT turns IsReflectionEnabledByDefault off.")]
+    public static JsonTypeInfo<T>? ForUnregistered<T>(IMessageCodec codec)
+    {
+        try
+        {
+            var contract = JsonSerializer.IsReflectionEnabledByDefault ? Reflect<T>() : null;
+            if (LastCheck<T>.Codec != codec)
+            {
+                codec.Check(contract);
+                LastCheck<T>.Codec = codec;
+            }
+
+            return contract;
+        }
+        catch (Exception e) when (e is PayloadException or NotSupportedException or InvalidOperationException)
+        {
+            throw new PayloadException($"{typeof(T)} cannot be encoded. {(JsonSerializer.IsReflectionEnabledByDefault ? e.Message : NeedsReflection)}", e);
+        }
+    }
 
     /// <summary>Gets the completed form of a contract. Returns the same object if there is nothing to complete.</summary>
     public static JsonTypeInfo<T> Complete<T>(JsonTypeInfo<T> contract)
@@ -94,4 +131,10 @@ internal static class PayloadContracts
     private static void ThrowDerived(Type declared, Type actual) => throw new PayloadException(
         $"{actual} is sent as its base type {declared}, and would lose its other members. "
         + $"Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] to {declared.Name}, or register {actual.Name} and send the object as that type.");
+
+    /// <summary>The codec that accepted a type last. A check walks all members, which is too slow for each value.</summary>
+    private static class LastCheck<T>
+    {
+        public static IMessageCodec? Codec;
+    }
 }

@@ -6,7 +6,8 @@ namespace Gossip;
 /// </summary>
 public sealed class CoordinationUnavailableException : GossipException
 {
-    internal CoordinationUnavailableException(string message, bool mayHaveHappened)
+    /// <summary>Creates the exception.</summary>
+    public CoordinationUnavailableException(string message, bool mayHaveHappened)
         : base(message) => MayHaveHappened = mayHaveHappened;
 
     /// <summary>
@@ -18,7 +19,8 @@ public sealed class CoordinationUnavailableException : GossipException
 /// <summary>Thrown when this node no longer holds the lock.</summary>
 public sealed class LockLostException : GossipException
 {
-    internal LockLostException(string name, string reason)
+    /// <summary>Creates the exception.</summary>
+    public LockLostException(string name, string reason)
         : base($"The lock '{name}' is lost: {reason} Acquire it again and repeat the work.") => Name = name;
 
     /// <summary>The name of the lock.</summary>
@@ -28,7 +30,8 @@ public sealed class LockLostException : GossipException
 /// <summary>Thrown when other requests for the same lock specify a different number of permits (<see cref="LockOptions.Permits"/>).</summary>
 public sealed class LockTermsException : GossipException
 {
-    internal LockTermsException(string name, int permits, int others)
+    /// <summary>Creates the exception.</summary>
+    public LockTermsException(string name, int permits, int others)
         : base($"The lock '{name}' is requested with {permits} permits, but other requests for it specify {others}. Use the same number on all nodes.") =>
         Name = name;
 

@@ -9,7 +9,8 @@ namespace Gossip;
 /// </summary>
 public sealed class CoordinationLimitException : GossipException
 {
-    internal CoordinationLimitException(string subject, long size, long limit, string remedy)
+    /// <summary>Creates the exception.</summary>
+    public CoordinationLimitException(string subject, long size, long limit, string remedy)
         : base($"{subject} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
 
     /// <summary>The requested size, in the unit that the message names.</summary>

@@ -35,7 +35,11 @@ public static class GossipServiceCollectionExtensions
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets options in code, after they are read from configuration. Default: none.</param>
     /// <returns>The service collection.</returns>
-    /// <remarks>The options are read from the <c>Gossip</c> section of the registered <see cref="IConfiguration"/>, if there is one.</remarks>
+    /// <remarks>
+    /// The options are read from the <c>Gossip</c> section of the registered <see cref="IConfiguration"/>, if there is one. Your services can inject
+    /// <see cref="IGossipMembers"/>, <see cref="IGossipMessaging"/>, <see cref="IGossipTopics"/>, <see cref="IGossipStreams"/>, <see cref="IGossipLocks"/>,
+    /// <see cref="IGossipStore"/> and <see cref="ITableClient"/>.
+    /// </remarks>
     public static IServiceCollection AddGossip(this IServiceCollection services, Action<GossipOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -176,6 +180,13 @@ public static class GossipServiceCollectionExtensions
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Streams);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Locks);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Store);
+        services.TryAddSingleton<IGossipMembers>(provider => provider.GetRequiredService<GossipNode>());
+        services.TryAddSingleton<IGossipMessaging>(provider => provider.GetRequiredService<GossipMessaging>());
+        services.TryAddSingleton<IGossipTopics>(provider => provider.GetRequiredService<GossipTopics>());
+        services.TryAddSingleton<IGossipStreams>(provider => provider.GetRequiredService<GossipStreams>());
+        services.TryAddSingleton<IGossipLocks>(provider => provider.GetRequiredService<GossipLocks>());
+        services.TryAddSingleton<IGossipStore>(provider => provider.GetRequiredService<GossipStore>());
+        services.TryAddSingleton<ITableClient>(provider => new InjectedTable(provider.GetRequiredService<GossipNode>()));
         services.AddHealthChecks()
             .AddCheck<GossipHealthCheck>(HealthCheckName, tags: [ReadinessTag])
             .AddCheck<GossipLivenessCheck>(LivenessCheckName, tags: [LivenessTag]);

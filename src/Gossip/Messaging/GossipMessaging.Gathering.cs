@@ -2,26 +2,22 @@ using System.Runtime.CompilerServices;
 
 namespace Gossip;
 
-/// <content>Requests to several members.</content>
+/// <content>Requests to the members of a target.</content>
 public sealed partial class GossipMessaging
 {
-    /// <summary>
-    /// Sends a request to all members of a target, and returns each reply as it arrives. The members are chosen when the enumeration begins. Each member
-    /// yields exactly one result, a reply or an error, within <see cref="RequestOptions.Timeout"/>.
-    /// </summary>
-    /// <remarks>Ending the enumeration early cancels the remaining requests and the tokens of their handlers.</remarks>
-    /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of the replies. It must be registered.</typeparam>
-    /// <param name="target">The recipients. The node never sends a request to itself.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels the requests that are not answered yet.</param>
-    /// <returns>The replies and errors, in the order in which they arrive.</returns>
-    /// <exception cref="MessageTypeException">A type is not registered.</exception>
-    /// <exception cref="PayloadException">The request cannot be encoded.</exception>
-    /// <exception cref="GossipStoppedException">The node is stopping. Thrown when the enumeration begins.</exception>
-    /// <exception cref="GossipStateException">The node has not started, or has left the cluster. Thrown when the enumeration begins.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour. Thrown during the enumeration.</exception>
+    /// <inheritdoc/>
+    [OverloadResolutionPriority(-1)] // a first argument of `default` is a NodeId
+    public async Task<TReply> RequestAsync<TRequest, TReply>(
+        Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
+        await RequestAsync<TRequest, TReply>(ChooseOne(target), request, options, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    [OverloadResolutionPriority(-1)]
+    public async Task<MessagePayload> RequestAsync(
+        Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
+        await RequestAsync(ChooseOne(target), type, payload, options, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc/>
     public IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TRequest, TReply>(
         Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -47,6 +43,14 @@ public sealed partial class GossipMessaging
     {
         ArgumentNullException.ThrowIfNull(target);
         return GatherAsync(target, MessageTypeNumber.Checked(type), payload, static reply => reply, options, cancellationToken);
+    }
+
+    private NodeId ChooseOne(Target target)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        ThrowIfStopping();
+        var id = target.SingleNodeId.IsNone ? Target.Random(target).Select(_host.View).FirstOrDefault().Instance.Id : target.SingleNodeId;
+        return id.IsNone ? throw new MemberUnreachableException("No other member matches the target of the request. Check the members' tags and states.") : id;
     }
 
     private async IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(

@@ -5,32 +5,14 @@ namespace Gossip;
 /// <content>Handlers and middleware for received messages.</content>
 public sealed partial class GossipMessaging
 {
-    /// <summary>Registers a handler for the messages of a registered type.</summary>
-    /// <typeparam name="T">The type of the messages. It must be registered with <see cref="MessageTypeRegistry"/>.</typeparam>
-    /// <param name="handler">
-    /// Handles a message. Many calls can run at the same time. The cancellation token fires when the node stops. If the handler throws, or the message cannot
-    /// be read as <typeparamref name="T"/>, the sender of a reliable message gets <see cref="SendOutcome.Failed"/>.
-    /// </param>
-    /// <param name="options">The concurrency and order of the handler. Default: many messages at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
-    /// <exception cref="MessageTypeException">The type is not registered, or already has a message handler.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
+    /// <inheritdoc/>
     public IDisposable Handle<T>(Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
         return Handle(_types.NumberOf<T>(), (context, cancellationToken) => handler(context.Read<T>(), context, cancellationToken), options);
     }
 
-    /// <summary>Registers a handler for the messages with a type number.</summary>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="handler">
-    /// Handles a message. Many calls can run at the same time. The cancellation token fires when the node stops. If the handler throws, the sender of a
-    /// reliable message gets <see cref="SendOutcome.Failed"/>.
-    /// </param>
-    /// <param name="options">The concurrency and order of the handler. Default: many messages at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
-    /// <exception cref="MessageTypeException">The type number is out of range, or already has a message handler.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
+    /// <inheritdoc/>
     public IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -100,17 +82,7 @@ public sealed partial class GossipMessaging
         new HandlerOptions { Ordering = MessageOrdering.BySender },
         inline);
 
-    /// <summary>Registers a handler for the requests of a registered type.</summary>
-    /// <typeparam name="TRequest">The type of the requests. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of the replies. It must be registered.</typeparam>
-    /// <param name="handler">
-    /// Returns the reply to a request. Many calls can run at the same time. The cancellation token fires when the request is cancelled or times out, or when
-    /// the node stops. If the handler throws, the sender gets a <see cref="RemoteHandlerException"/>.
-    /// </param>
-    /// <param name="options">The concurrency and order of the handler. Default: many requests at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
-    /// <exception cref="MessageTypeException">A type is not registered, or the type of the request already has a request handler.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
+    /// <inheritdoc/>
     public IDisposable HandleRequest<TRequest, TReply>(
         Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null)
     {
@@ -120,16 +92,7 @@ public sealed partial class GossipMessaging
             Payload(await handler(context.Read<TRequest>(), context, cancellationToken).ConfigureAwait(false)), options);
     }
 
-    /// <summary>Registers a handler for the requests with a type number.</summary>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="handler">
-    /// Returns the reply to a request. Many calls can run at the same time. The cancellation token fires when the request is cancelled or times out, or when
-    /// the node stops. If the handler throws, the sender gets a <see cref="RemoteHandlerException"/>.
-    /// </param>
-    /// <param name="options">The concurrency and order of the handler. Default: many requests at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
-    /// <exception cref="MessageTypeException">The type number is out of range, or already has a request handler.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
+    /// <inheritdoc/>
     public IDisposable HandleRequest(int type, Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);

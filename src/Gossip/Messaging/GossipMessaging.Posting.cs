@@ -5,25 +5,7 @@ public sealed partial class GossipMessaging
 {
     private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
 
-    /// <summary>Sends an object of a registered type to one node, and returns at once.</summary>
-    /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
-    /// <param name="to">The recipient. A node never sends to itself.</param>
-    /// <param name="message">The object.</param>
-    /// <returns>
-    /// True if the message was accepted for sending. False if nothing was sent, because the recipient is unknown, has left or is dead, or because a limit is
-    /// reached. The limits are <see cref="MessagingOptions.MaxPending"/>, the recipient's flow-control window, and 64 MiB of unsent or unacknowledged data for
-    /// each recipient. Use <c>SendAsync</c> to wait for queue space, or to learn the reason.
-    /// </returns>
-    /// <remarks>
-    /// An accepted message is retried until the recipient acknowledges it, for at most 5 seconds, and is handled at most once. Handlers with an
-    /// <see cref="HandlerOptions.Ordering"/> get messages in the order in which <c>TryPost</c> and <c>SendAsync</c> were called. However, later messages can
-    /// overtake a message that is above 4 MiB, or that an asynchronous outbound middleware delays. The caller never learns whether a message was handled.
-    /// </remarks>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
-    /// <exception cref="PayloadException">The object cannot be encoded.</exception>
-    /// <exception cref="MessageTooLargeException">The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>.</exception>
-    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
-    /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
+    /// <inheritdoc/>
     public bool TryPost<T>(NodeId to, T message)
     {
         var (type, payload) = _types.EncodePooled(message, out var buffer);
@@ -41,8 +23,8 @@ public sealed partial class GossipMessaging
     /// <param name="to">The recipient. A node never sends to itself.</param>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <param name="payload">The content. Do not change its bytes afterwards.</param>
-    /// <returns><inheritdoc cref="TryPost{T}(NodeId, T)" path="/returns/node()"/></returns>
-    /// <remarks><inheritdoc cref="TryPost{T}(NodeId, T)" path="/remarks/node()"/></remarks>
+    /// <returns><inheritdoc cref="IGossipMessaging.TryPost" path="/returns/node()"/></returns>
+    /// <remarks><inheritdoc cref="IGossipMessaging.TryPost" path="/remarks/node()"/></remarks>
     /// <exception cref="MessageTypeException">The type number is out of range.</exception>
     /// <exception cref="MessageTooLargeException">The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>

@@ -6,8 +6,8 @@ using Gossip.Wire;
 
 namespace Gossip;
 
-/// <summary>Sends messages and requests to members, and registers handlers for received ones. Thread-safe.</summary>
-public sealed partial class GossipMessaging
+/// <inheritdoc cref="IGossipMessaging"/>
+public sealed partial class GossipMessaging : IGossipMessaging
 {
     /// <summary>
     /// The largest payload of a best-effort message or a publication, in bytes: 4 MiB minus room for headers and framing. Reliable messages, requests
@@ -112,71 +112,19 @@ public sealed partial class GossipMessaging
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     public MessagePayload Payload<T>(T value) => _types.Encode(value).Payload;
 
-    /// <summary>Sends an object of a registered type.</summary>
-    /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
-    /// <param name="target">The recipients. The node never sends to itself.</param>
-    /// <param name="message">The object.</param>
-    /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
-    /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
-    /// <exception cref="PayloadException">The object cannot be encoded.</exception>
-    /// <exception cref="MessageTooLargeException">
-    /// The payload exceeds its limit (see <see cref="MaxMessageSize"/> and <see cref="MessagingOptions.MaxMessageBytes"/>), or the headers exceed their
-    /// limits (32 headers, 4096 bytes).
-    /// </exception>
-    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
-    /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
+    /// <inheritdoc/>
     public ValueTask<SendResult> SendAsync<T>(Target target, T message, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
         var (type, payload) = _types.Encode(message);
         return SendCoreAsync(target, type, payload, options, cancellationToken);
     }
 
-    /// <summary>Sends a payload with a type number.</summary>
-    /// <param name="target">The recipients. The node never sends to itself.</param>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="payload">The content.</param>
-    /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
-    /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
-    /// <exception cref="MessageTypeException">The type number is out of range.</exception>
-    /// <exception cref="MessageTooLargeException">
-    /// The payload exceeds its limit (see <see cref="MaxMessageSize"/> and <see cref="MessagingOptions.MaxMessageBytes"/>), or the headers exceed their
-    /// limits (32 headers, 4096 bytes).
-    /// </exception>
-    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
-    /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
+    /// <inheritdoc/>
     public ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default) =>
         SendCoreAsync(target, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
 
-    /// <summary>Sends a request to a member and waits for the reply.</summary>
-    /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of the reply. It must be registered.</typeparam>
-    /// <param name="to">The member. A node cannot send a request to itself.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels the request and the token of the remote handler.</param>
-    /// <returns>The reply.</returns>
-    /// <exception cref="RemoteHandlerException">The handler threw.</exception>
-    /// <exception cref="NoHandlerException">The member has no handler for this type of request.</exception>
-    /// <exception cref="RequestRefusedException">
-    /// One of the two nodes is overloaded or stopping, or the request or its reply cannot be read. Also thrown if the member has restarted and is known not to
-    /// have handled the request.
-    /// </exception>
-    /// <exception cref="RequestTimeoutException">No reply arrived within the timeout.</exception>
-    /// <exception cref="MemberUnreachableException">The member is unknown or could not be reached, or it has left, died or restarted.</exception>
-    /// <exception cref="MessageTypeException">A type is not registered.</exception>
-    /// <exception cref="PayloadException">The request cannot be encoded, or the reply is not a <typeparamref name="TReply"/>.</exception>
-    /// <exception cref="MessageTooLargeException">
-    /// The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>, or the headers exceed their limits (32 headers, 4096 bytes).
-    /// </exception>
-    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
-    /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
+    /// <inheritdoc/>
     public async Task<TReply> RequestAsync<TRequest, TReply>(
         NodeId to, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -185,28 +133,7 @@ public sealed partial class GossipMessaging
         return _types.Decode<TReply>(await RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 
-    /// <summary>Sends a request with a type number to a member and waits for the reply.</summary>
-    /// <param name="to">The member. A node cannot send a request to itself.</param>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="payload">The content of the request.</param>
-    /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels the request and the token of the remote handler.</param>
-    /// <returns>The content of the reply.</returns>
-    /// <exception cref="RemoteHandlerException">The handler threw.</exception>
-    /// <exception cref="NoHandlerException">The member has no handler for this type of request.</exception>
-    /// <exception cref="RequestRefusedException">
-    /// One of the two nodes is overloaded or stopping, or the request or its reply cannot be read. Also thrown if the member has restarted and is known not to
-    /// have handled the request.
-    /// </exception>
-    /// <exception cref="RequestTimeoutException">No reply arrived within the timeout.</exception>
-    /// <exception cref="MemberUnreachableException">The member is unknown or could not be reached, or it has left, died or restarted.</exception>
-    /// <exception cref="MessageTypeException">The type number is out of range.</exception>
-    /// <exception cref="MessageTooLargeException">
-    /// The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>, or the headers exceed their limits (32 headers, 4096 bytes).
-    /// </exception>
-    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
-    /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
+    /// <inheritdoc/>
     public Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
         RequestCoreAsync(to, MessageTypeNumber.Checked(type), payload, options, cancellationToken);

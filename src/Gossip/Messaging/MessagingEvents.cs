@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gossip;
 
 /// <summary>Reports that the node sent a message to all members.</summary>
@@ -14,7 +16,8 @@ public sealed record HandlerStarted(MessageContext Context) : NodeEvent;
 /// <param name="Context">The message.</param>
 /// <param name="Elapsed">The time that the handler and its middleware took.</param>
 /// <param name="Error">The exception that the handler or its middleware threw, or null.</param>
-public sealed record HandlerEnded(MessageContext Context, TimeSpan Elapsed, Exception? Error) : NodeEvent;
+public sealed record HandlerEnded(
+    MessageContext Context, TimeSpan Elapsed, [property: JsonConverter(typeof(ErrorJsonConverter))] Exception? Error) : NodeEvent;
 
 /// <summary>Reports that the node subscribed to topics.</summary>
 /// <param name="Pattern">The pattern of the topics.</param>

@@ -3,7 +3,8 @@ namespace Gossip;
 /// <summary>Thrown when a message type number or a registration is not valid. The exception message says what to change.</summary>
 public sealed class MessageTypeException : GossipException
 {
-    internal MessageTypeException(string message, Exception? innerException = null)
+    /// <summary>Creates the exception.</summary>
+    public MessageTypeException(string message, Exception? innerException = null)
         : base(message, innerException)
     {
     }
@@ -12,7 +13,8 @@ public sealed class MessageTypeException : GossipException
 /// <summary>Thrown when a message exceeds a limit. Nothing was sent. The exception message names the limit.</summary>
 public sealed class MessageTooLargeException : GossipException
 {
-    internal MessageTooLargeException(string message)
+    /// <summary>Creates the exception.</summary>
+    public MessageTooLargeException(string message)
         : base(message)
     {
     }
@@ -21,7 +23,8 @@ public sealed class MessageTooLargeException : GossipException
 /// <summary>Thrown when the node is stopping or stopped, and accepts no new work.</summary>
 public sealed class GossipStoppedException : GossipException
 {
-    internal GossipStoppedException()
+    /// <summary>Creates the exception.</summary>
+    public GossipStoppedException()
         : base("The node is stopping, and sends no more messages.")
     {
     }
@@ -40,7 +43,8 @@ public abstract class RequestException : GossipException
 /// <summary>Thrown when the remote handler threw.</summary>
 public sealed class RemoteHandlerException : RequestException
 {
-    internal RemoteHandlerException(NodeInstance target, string remoteType, string remoteMessage)
+    /// <summary>Creates the exception.</summary>
+    public RemoteHandlerException(NodeInstance target, string remoteType, string remoteMessage)
         : base(target, $"The handler on {target} failed with {remoteType}: {remoteMessage}")
     {
         RemoteType = remoteType;
@@ -57,7 +61,8 @@ public sealed class RemoteHandlerException : RequestException
 /// <summary>Thrown when the other node has no handler for requests or streams of this type.</summary>
 public sealed class NoHandlerException : RequestException
 {
-    internal NoHandlerException(NodeInstance target, int type)
+    /// <summary>Creates the exception.</summary>
+    public NoHandlerException(NodeInstance target, int type)
         : base(target, $"{target} has no request handler for message type {type}. Add the handler before that node starts, and check the type number.") =>
         Type = type;
 
@@ -74,7 +79,8 @@ public sealed class NoHandlerException : RequestException
 /// </summary>
 public class RequestRefusedException : RequestException
 {
-    internal RequestRefusedException(NodeInstance target, string? reason)
+    /// <summary>Creates the exception.</summary>
+    public RequestRefusedException(NodeInstance target, string? reason)
         : base(target, $"The request to {target} was refused: {reason}{reason switch
         {
             Messaging.Refusal.WrongGeneration => " (the node has restarted). Send the request again.",
@@ -91,7 +97,8 @@ public class RequestRefusedException : RequestException
 /// </summary>
 public sealed class UnknownEncodingException : RequestRefusedException
 {
-    internal UnknownEncodingException(NodeInstance target, string reason)
+    /// <summary>Creates the exception.</summary>
+    public UnknownEncodingException(NodeInstance target, string reason)
         : base(target, reason)
     {
     }
@@ -100,7 +107,8 @@ public sealed class UnknownEncodingException : RequestRefusedException
 /// <summary>Thrown when no reply arrived in time. The request may have been handled.</summary>
 public sealed class RequestTimeoutException : RequestException
 {
-    internal RequestTimeoutException(NodeInstance target, TimeSpan timeout)
+    /// <summary>Creates the exception.</summary>
+    public RequestTimeoutException(NodeInstance target, TimeSpan timeout)
         : base(target, $"{target} did not reply within {timeout}. It may have handled the request. If it needs more time, raise the Timeout option.")
     {
     }
@@ -109,8 +117,14 @@ public sealed class RequestTimeoutException : RequestException
 /// <summary>Thrown when a member is unknown, could not be reached within the timeout, or has left, died or restarted.</summary>
 public sealed class MemberUnreachableException : RequestException
 {
-    internal MemberUnreachableException(NodeInstance target, string? reason)
+    /// <summary>Creates the exception.</summary>
+    public MemberUnreachableException(NodeInstance target, string? reason)
         : base(target, $"{target} cannot be reached: {reason}")
+    {
+    }
+
+    internal MemberUnreachableException(string message)
+        : base(default, message)
     {
     }
 }

@@ -27,7 +27,7 @@ namespace Gossip;
     "CA1001",
     Justification = "The CancellationTokenSource has no timer and the semaphore no wait handle, so there is nothing to release. "
         + "Late calls may still use them.")]
-public sealed partial class GossipNode : IAsyncDisposable, IDisposable
+public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisposable
 {
     private readonly GossipOptions _options;
     private readonly TimeProvider _time;

@@ -4,16 +4,13 @@ using Gossip.Wire;
 namespace Gossip;
 
 /// <summary>A set of changes to one node's tags and metadata. Other nodes see all the changes at the same time, provided that they fit in one packet.</summary>
-public sealed class NodeUpdate
+/// <remarks>The methods are virtual so that a test can record them with a mock.</remarks>
+public class NodeUpdate
 {
     private const int ChangeField = 1;
     private const ulong PlaceholderStamp = 1; // a placeholder: the node that applies the change assigns the real timestamp
 
     private readonly List<FactChange> _changes = [];
-
-    internal NodeUpdate()
-    {
-    }
 
     internal IReadOnlyList<FactChange> Changes => _changes;
 
@@ -21,26 +18,26 @@ public sealed class NodeUpdate
     /// <param name="tag">The tag: 1 to 256 bytes, case-sensitive.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="tag"/> is null or empty.</exception>
-    public NodeUpdate AddTag(string tag) => Add(FactKind.Tag, tag, true);
+    public virtual NodeUpdate AddTag(string tag) => Add(FactKind.Tag, tag, true);
 
     /// <summary>Removes a tag. Does nothing if the node does not have the tag.</summary>
     /// <param name="tag">The tag.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="tag"/> is null or empty.</exception>
-    public NodeUpdate RemoveTag(string tag) => Add(FactKind.Tag, tag, null);
+    public virtual NodeUpdate RemoveTag(string tag) => Add(FactKind.Tag, tag, null);
 
     /// <summary>Sets a metadata value. If the key already has this value, nothing changes and nothing is sent.</summary>
     /// <param name="key">The key: 1 to 256 bytes, case-sensitive.</param>
     /// <param name="value">The value.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="key"/> is null or empty.</exception>
-    public NodeUpdate Set(string key, MetadataValue value) => Add(FactKind.Metadata, key, value);
+    public virtual NodeUpdate Set(string key, MetadataValue value) => Add(FactKind.Metadata, key, value);
 
     /// <summary>Deletes a metadata value. Does nothing if the key does not exist.</summary>
     /// <param name="key">The key.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="key"/> is null or empty.</exception>
-    public NodeUpdate Delete(string key) => Add(FactKind.Metadata, key, null);
+    public virtual NodeUpdate Delete(string key) => Add(FactKind.Metadata, key, null);
 
     internal byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, NodeUpdate update) =>
     {

@@ -25,7 +25,8 @@ public enum GossipNodeState
 /// <summary>Thrown when a call is not possible in the current state of the node. The message says what to do.</summary>
 public sealed class GossipStateException : GossipException
 {
-    internal GossipStateException(string operation, GossipNodeState state)
+    /// <summary>Creates the exception.</summary>
+    public GossipStateException(string operation, GossipNodeState state)
         : base($"{operation} is not possible while the node is in the {state} state: {Advice(state)}") => State = state;
 
     /// <summary>The state of the node at the time of the call.</summary>

@@ -99,7 +99,8 @@ public sealed record TableSuccession(Guid Table, Guid Successor, int Ordinal);
 /// <summary>Thrown when the table cannot be recovered. Nothing was changed. The message contains the reason.</summary>
 public sealed class TableRecoveryException : GossipException
 {
-    internal TableRecoveryException(string reason)
+    /// <summary>Creates the exception.</summary>
+    public TableRecoveryException(string reason)
         : base($"Nothing was recovered: {reason}.")
     {
     }
@@ -111,7 +112,8 @@ public sealed class TableRecoveryException : GossipException
 /// </summary>
 public sealed class TableSupersededException : GossipException
 {
-    internal TableSupersededException(string message)
+    /// <summary>Creates the exception.</summary>
+    public TableSupersededException(string message)
         : base($"{message} Stop this node, remove its data directory, and start it again.")
     {
     }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gossip.Primitives;
 using Gossip.Security;
 
@@ -20,7 +21,8 @@ public sealed record GossipKeyInfo(string Id, string Fingerprint, GossipCipher C
 /// <param name="Member">The member, which can be this node.</param>
 /// <param name="Keys">The keys that the member has after the change, the primary key first. Empty when the member did not answer.</param>
 /// <param name="Error">The reason why the change failed on the member, or null if it succeeded.</param>
-public sealed record MemberKeys(NodeInstance Member, IReadOnlyList<GossipKeyInfo> Keys, GossipException? Error)
+public sealed record MemberKeys(
+    NodeInstance Member, IReadOnlyList<GossipKeyInfo> Keys, [property: JsonConverter(typeof(ErrorJsonConverter))] GossipException? Error)
 {
     /// <summary>Whether the member answered and made the change.</summary>
     public bool Succeeded => Error is null;
@@ -31,7 +33,8 @@ public sealed record MemberKeys(NodeInstance Member, IReadOnlyList<GossipKeyInfo
 /// <summary>The outcome of a key change on each member.</summary>
 public sealed class KeyChangeResult
 {
-    internal KeyChangeResult(IReadOnlyList<MemberKeys> members) => Members = members;
+    /// <summary>Creates a result from the answer of each member.</summary>
+    public KeyChangeResult(IReadOnlyList<MemberKeys> members) => Members = members;
 
     /// <summary>Gets the outcome for this node, then for each other member that was asked.</summary>
     public IReadOnlyList<MemberKeys> Members { get; }

@@ -184,7 +184,8 @@ public sealed partial class GossipKeys
 /// </summary>
 public class GossipKeyException : GossipException
 {
-    internal GossipKeyException(string message)
+    /// <summary>Creates the exception.</summary>
+    public GossipKeyException(string message)
         : base(message)
     {
     }
@@ -195,7 +196,8 @@ public class GossipKeyException : GossipException
 /// </summary>
 public sealed class GossipKeyChangeException : GossipKeyException
 {
-    internal GossipKeyChangeException(string message, IReadOnlyList<MemberKeys> members)
+    /// <summary>Creates the exception.</summary>
+    public GossipKeyChangeException(string message, IReadOnlyList<MemberKeys> members)
         : base(message) => Members = members;
 
     /// <summary>Gets the members that prevented the change, with the keys that they have.</summary>

@@ -4,21 +4,13 @@ using Gossip.Streams;
 
 namespace Gossip;
 
-/// <summary>
-/// A bidirectional byte stream between two nodes. <see cref="GossipStreams.OpenAsync"/> returns one, and <see cref="GossipStreams.Handle"/> passes
-/// one to its handler. All bytes arrive in order. If the stream is aborted, a pending read or write fails with <see cref="StreamAbortedException"/>,
-/// so a truncated stream never looks complete.
-/// </summary>
-/// <remarks>
-/// The two directions end independently. When you complete <see cref="Output"/>, the other side's <see cref="Input"/> ends after the last byte, and
-/// the other side can continue to write. A slow reader slows down the writer of its own stream, but does not affect other streams.
-/// </remarks>
+/// <inheritdoc cref="IGossipStream"/>
 [SuppressMessage("Naming", "CA1711", Justification = "Stream is the usual word for it, and AsStream returns it as a System.IO.Stream.")]
 [SuppressMessage(
     "Reliability",
     "CA1001",
     Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the stream has ended.")]
-public sealed partial class GossipStream : IDuplexPipe, IAsyncDisposable
+public sealed partial class GossipStream : IGossipStream
 {
     internal GossipStream(StreamLink link, StreamKey key, StreamState state, StreamParameters parameters, StreamSlot slot)
     {
@@ -50,28 +42,19 @@ public sealed partial class GossipStream : IDuplexPipe, IAsyncDisposable
     /// </summary>
     public PipeWriter Output { get; }
 
-    /// <summary>Gets the node at the other end.</summary>
+    /// <inheritdoc/>
     public NodeInstance Peer => _link.Peer;
 
-    /// <summary>Gets the type number that the stream was opened with.</summary>
+    /// <inheritdoc/>
     public int Type { get; }
 
-    /// <summary>Gets the headers that the stream was opened with; empty when there are none.</summary>
+    /// <inheritdoc/>
     public IReadOnlyDictionary<string, string> Headers { get; }
 
-    /// <summary>
-    /// Returns both directions as one <see cref="Stream"/>. Each write is sent at once. An abort surfaces as an <see cref="IOException"/> that wraps
-    /// the <see cref="StreamAbortedException"/>. Disposing the returned stream is equivalent to <see cref="DisposeAsync"/>. To end the writing
-    /// direction only, complete <see cref="Output"/>.
-    /// </summary>
-    /// <returns>The stream.</returns>
+    /// <inheritdoc/>
     public Stream AsStream() => new StreamAdapter(this);
 
-    /// <summary>
-    /// Aborts both directions on both sides: pending and later reads and writes fail with <see cref="StreamAbortedException"/>. It has no effect on a
-    /// stream that has ended.
-    /// </summary>
-    /// <param name="reason">The reason. The other side receives the exception's message, truncated to 2048 bytes of UTF-8. Default: none.</param>
+    /// <inheritdoc/>
     public void Abort(Exception? reason = null) => Fail(StreamEnd.FromException(reason));
 
     /// <summary>

@@ -7,18 +7,12 @@ using Gossip.Streams;
 
 namespace Gossip;
 
-/// <summary>Opens streams to members, and registers handlers for the streams that other nodes open. Thread-safe.</summary>
-/// <example>
-/// <code>
-/// using var echo = node.Streams.Handle(130, async (stream, token) => await stream.Input.CopyToAsync(stream.Output, token));
-/// await using var stream = await other.Streams.OpenAsync(node.Id, 130);
-/// </code>
-/// </example>
+/// <inheritdoc cref="IGossipStreams"/>
 [SuppressMessage(
     "Reliability",
     "CA1001",
     Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the node has stopped.")]
-public sealed partial class GossipStreams
+public sealed partial class GossipStreams : IGossipStreams
 {
     private readonly AsyncLocal<GossipStream?> _currentStream = new(); // the stream whose handler is running in the current async flow
     private readonly INodeContext _host;
@@ -54,18 +48,7 @@ public sealed partial class GossipStreams
     /// <summary>The number of entries in all collections that track streams. Tests check that it returns to zero, to detect leaks.</summary>
     internal int TrackedEntryCount => _links.Values.Sum(static link => link.Count) + _opener.Count + _quota.Count + _quota.PeerCount;
 
-    /// <summary>Registers the handler for incoming streams of one type.</summary>
-    /// <param name="type">
-    /// The type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>. Stream types are independent of
-    /// message types, so both can use the same number.
-    /// </param>
-    /// <param name="handler">
-    /// Called once for each stream, possibly concurrently. When the handler returns, the output is completed, and unread input is dropped. If the
-    /// handler throws, the stream is aborted, and the other side receives the error. The handler's token is cancelled when the stream is aborted or
-    /// the node has stopped.
-    /// </param>
-    /// <returns>A registration that removes the handler when it is disposed. Running handlers continue.</returns>
-    /// <exception cref="MessageTypeException">The number is out of range, or already has a handler.</exception>
+    /// <inheritdoc cref="IGossipStreams.Handle"/>
     public IDisposable Handle(int type, Func<GossipStream, CancellationToken, Task> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -74,25 +57,18 @@ public sealed partial class GossipStreams
             : throw new MessageTypeException($"Stream type {type} already has a handler. Dispose the first registration, or use another type number.");
     }
 
-    /// <summary>Opens a stream to a member, or to a client that is connected to this node.</summary>
-    /// <param name="to">The member or client. A node cannot open a stream to itself.</param>
-    /// <param name="type">The type number that the other node has a handler for.</param>
-    /// <param name="options">The headers, compression and timeout. Default: no headers, no compression, and a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels the attempt to open the stream. It has no effect on an open stream.</param>
-    /// <returns>The stream, after the other side has accepted it. The caller must dispose it.</returns>
-    /// <exception cref="NoHandlerException">The other node has no handler for this type.</exception>
-    /// <exception cref="RequestRefusedException">One of the nodes has too many streams, or the other node is stopping or has restarted.</exception>
-    /// <exception cref="RequestTimeoutException">The other node did not answer within the timeout.</exception>
-    /// <exception cref="MemberUnreachableException">The member is unknown, has left or died, or could not be reached.</exception>
-    /// <exception cref="MessageTypeException">The number is out of range.</exception>
-    /// <exception cref="MessageTooLargeException">The headers exceed their limits on count or size.</exception>
-    /// <exception cref="GossipStoppedException">This node is stopping.</exception>
+    /// <inheritdoc cref="IGossipStreams.OpenAsync"/>
     public Task<GossipStream> OpenAsync(NodeId to, int type, StreamOptions? options = null, CancellationToken cancellationToken = default)
     {
         MessageTypeNumber.Checked(type);
         options ??= StreamOptions.Default;
         return _messages.Outbound.IsEmpty ? OpenCoreAsync(to, type, options, cancellationToken) : OpenWithMiddlewareAsync(to, type, options, cancellationToken);
     }
+
+    IDisposable IGossipStreams.Handle(int type, Func<IGossipStream, CancellationToken, Task> handler) => Handle(type, handler);
+
+    async Task<IGossipStream> IGossipStreams.OpenAsync(NodeId to, int type, StreamOptions? options, CancellationToken cancellationToken) =>
+        await OpenAsync(to, type, options, cancellationToken).ConfigureAwait(false);
 
     private async Task<GossipStream> OpenWithMiddlewareAsync(NodeId to, int type, StreamOptions options, CancellationToken cancellationToken)
     {

@@ -1,3 +1,5 @@
+using Gossip.Streams;
+
 namespace Gossip;
 
 /// <summary>The reason why a stream ended early. Values below 64 are part of the wire format; the others are only used locally.</summary>
@@ -27,11 +29,13 @@ public enum StreamAbortReason
 /// <summary>Thrown when a stream has ended early. Unread bytes are lost, and the other side may not have read all written bytes.</summary>
 public sealed class StreamAbortedException : GossipException
 {
-    internal StreamAbortedException(NodeInstance peer, in Gossip.Streams.StreamEnd ending)
-        : base($"The stream with {peer} was aborted ({ending.Reason}): {ending.Text}")
+    /// <summary>Creates the exception.</summary>
+    public StreamAbortedException(NodeInstance peer, StreamAbortReason reason, string text)
+        : base($"The stream with {peer} was aborted ({reason}): {text}") => (Peer, Reason) = (peer, reason);
+
+    internal StreamAbortedException(NodeInstance peer, in StreamEnd ending)
+        : this(peer, ending.Reason, ending.Text)
     {
-        Peer = peer;
-        Reason = ending.Reason;
     }
 
     /// <summary>Gets the node at the other end.</summary>

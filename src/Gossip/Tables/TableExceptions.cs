@@ -3,7 +3,8 @@ namespace Gossip;
 /// <summary>Thrown when a key, a row or the table would exceed its limit. Nothing was changed.</summary>
 public sealed class TableLimitException : GossipException
 {
-    internal TableLimitException(string subject, long size, long limit, string remedy)
+    /// <summary>Creates the exception.</summary>
+    public TableLimitException(string subject, long size, long limit, string remedy)
         : base($"{subject} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
 
     /// <summary>
@@ -21,7 +22,8 @@ public sealed class TableLimitException : GossipException
 /// </summary>
 public sealed class TableRowTerminalException : GossipException
 {
-    internal TableRowTerminalException(string key)
+    /// <summary>Creates the exception.</summary>
+    public TableRowTerminalException(string key)
         : base($"The row '{key}' is terminal and cannot become non-terminal again. Insert a new row under another key.") => Key = key;
 
     /// <summary>The key of the row.</summary>
@@ -31,7 +33,8 @@ public sealed class TableRowTerminalException : GossipException
 /// <summary>Thrown when the table's voters do not recognize an operation, because they run an older version of this library. Nothing was changed.</summary>
 public sealed class TableOperationUnknownException : GossipException
 {
-    internal TableOperationUnknownException(string operation)
+    /// <summary>Creates the exception.</summary>
+    public TableOperationUnknownException(string operation)
         : base($"The voters of the table do not know the operation {operation}, because they run an older version of this library. "
             + "Update all nodes to the version that this node runs.")
     {

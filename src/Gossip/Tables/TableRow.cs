@@ -7,6 +7,10 @@ public sealed class TableRow
 {
     private readonly StoredRow _stored;
 
+    /// <summary>Creates a row as the commit of <paramref name="version"/> writes it, for a test.</summary>
+    public TableRow(string key, ReadOnlyMemory<byte> value, TableVersion version = default, bool isTerminal = false, DateTimeOffset? heartbeat = null)
+        : this(key, new StoredRow(value, version.Stamp, isTerminal)) => Heartbeat = heartbeat;
+
     internal TableRow(string key, StoredRow stored)
         : this(key, Tables.HeartbeatName.FromKey(key), stored, stored.Value.ToArray(), heartbeat: null)
     {

@@ -5,6 +5,10 @@ namespace Gossip;
 /// <summary>The table, or one row of it, at a single version. Immutable.</summary>
 public sealed class TableSnapshot
 {
+    /// <summary>Creates a snapshot from rows in any order, for a test.</summary>
+    public TableSnapshot(TableVersion version, IEnumerable<TableRow> rows) =>
+        (Version, Rows) = (version, [.. rows.OrderBy(static row => row.Key, StringComparer.Ordinal)]);
+
     internal TableSnapshot(TableVersion version, ImmutableArray<TableRow> rows) => (Version, Rows) = (version, rows);
 
     /// <summary>The version of the whole table.</summary>

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Net;
+using System.Text.Json.Serialization;
 
 namespace Gossip;
 
@@ -24,10 +26,10 @@ public sealed record TableStatus
     /// <summary>
     /// The voters: the nodes that store the table, usually three. A majority of them must agree to each change. Empty while there is no table.
     /// </summary>
-    public required ImmutableArray<TableAcceptor> Acceptors { get; init; }
+    public ImmutableArray<TableVoter> Voters { get; init; } = [];
 
     /// <summary>Whether a majority of the voters is available, as far as this node knows.</summary>
-    public bool HasQuorum => Acceptors.Count(static acceptor => acceptor.State == TableAcceptorState.Serving) > Acceptors.Length / 2;
+    public bool HasQuorum => Voters.Count(static voter => voter.State == TableVoterState.Serving) > Voters.Length / 2;
 
     /// <summary>Whether this node is one of the voters.</summary>
     public bool IsVoter { get; init; }
@@ -51,6 +53,14 @@ public sealed record TableStatus
     /// </summary>
     public TableStatus? Coordination { get; init; }
 
+    /// <summary>Another name for <see cref="Voters"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ImmutableArray<TableAcceptor> Acceptors
+    {
+        get => [.. Voters.Select(static voter => new TableAcceptor(voter.Node, voter.Address, voter.IsDurable, (TableAcceptorState)voter.State))];
+        init => Voters = [.. value.Select(static voter => new TableVoter(voter.Node, voter.Address, voter.IsDurable, (TableVoterState)voter.State))];
+    }
+
     /// <summary>Whether this node is one of the voters; see <see cref="IsVoter"/>.</summary>
     [Obsolete("Use IsVoter.")]
     public bool HasSeat { get => IsVoter; init => IsVoter = value; }
@@ -60,7 +70,7 @@ public sealed record TableStatus
     public bool IsInCharge { get => IsCoordinator; init => IsCoordinator = value; }
 
     /// <summary>The number of seats whose voters are not serving.</summary>
-    internal int MissingVoters => Acceptors.Count(static acceptor => acceptor.State != TableAcceptorState.Serving);
+    internal int MissingVoters => Voters.Count(static voter => voter.State != TableVoterState.Serving);
 
     /// <summary>Whether the table is only waiting for nodes to start, that is, for nodes that this node has never seen.</summary>
     internal bool IsWaitingForNodes { get; init; }
@@ -71,4 +81,10 @@ public sealed record TableStatus
 /// <param name="Address">The endpoint of the node; null when this node does not know it.</param>
 /// <param name="IsDurable">Whether the store survives a restart of the node; null when this node does not know it.</param>
 /// <param name="State">The state of the voter, as this node knows it.</param>
-public sealed record TableAcceptor(NodeId Node, IPEndPoint? Address, bool? IsDurable, TableAcceptorState State);
+public sealed record TableVoter(
+    NodeId Node, [property: JsonConverter(typeof(GossipJsonConverter))] IPEndPoint? Address, bool? IsDurable, TableVoterState State);
+
+/// <summary>Another name for <see cref="TableVoter"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record TableAcceptor(
+    NodeId Node, [property: JsonConverter(typeof(GossipJsonConverter))] IPEndPoint? Address, bool? IsDurable, TableAcceptorState State);

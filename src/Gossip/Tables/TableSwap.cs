@@ -3,7 +3,8 @@ namespace Gossip;
 /// <summary>The result of <see cref="ITableClient.SwapRowAsync"/>. Immutable.</summary>
 public sealed class TableSwap
 {
-    internal TableSwap(bool succeeded, TableSnapshot table) => (Succeeded, Table) = (succeeded, table);
+    /// <summary>Creates the result of a swap.</summary>
+    public TableSwap(bool succeeded, TableSnapshot table) => (Succeeded, Table) = (succeeded, table);
 
     /// <summary>Whether the row was written. False when another write came first; then nothing was changed.</summary>
     public bool Succeeded { get; }

@@ -7,7 +7,8 @@ namespace Gossip;
 /// <remarks>Also thrown if the node stops while a change that it has sent is still unanswered.</remarks>
 public sealed class TableUnavailableException : GossipException
 {
-    internal TableUnavailableException(string message, bool mayHaveHappened)
+    /// <summary>Creates the exception.</summary>
+    public TableUnavailableException(string message, bool mayHaveHappened)
         : base(message) => MayHaveHappened = mayHaveHappened;
 
     /// <summary>

@@ -6,21 +6,8 @@ using Gossip.Topics;
 
 namespace Gossip;
 
-/// <summary>
-/// Publishes to topics and subscribes to them, without a broker. Each member knows the subscriptions of the others, and sends publications directly
-/// to the subscribers. Thread-safe.
-/// </summary>
-/// <remarks>
-/// Subscriptions end when their node stops. They survive lost connections, partitions and restarts of other nodes: a member that lacks the subscriptions
-/// fetches them automatically.
-/// </remarks>
-/// <example>
-/// <code>
-/// await using var orders = await node.Topics.SubscribeAsync("orders.*.created", (message, token) =&gt; Bill(message.Topic, message.ReadText()));
-/// await other.Topics.PublishAsync("orders.eu.created", 130, MessagePayload.FromText("tea"));
-/// </code>
-/// </example>
-public sealed class GossipTopics
+/// <inheritdoc cref="IGossipTopics"/>
+public sealed class GossipTopics : IGossipTopics
 {
     /// <summary>
     /// The maximum number of distinct subscriptions on one node: 1024. Subscriptions with the same pattern and queue group count as one. Their total
@@ -72,40 +59,7 @@ public sealed class GossipTopics
     /// <summary>The number of members whose subscriptions this node knows.</summary>
     internal int KnownMemberCount => _tracker.Count;
 
-    /// <summary>
-    /// Subscribes to all topics that match a pattern. The task completes when every other alive member has confirmed the subscription. From then on, those
-    /// members and this node send their matching publications to the subscription. Within a queue group, each publication goes to only one of the
-    /// subscriptions.
-    /// </summary>
-    /// <remarks>
-    /// Members that join later learn of the subscription automatically. On a client (<see cref="GossipOptions.Client"/>), one member subscribes on
-    /// the client's behalf and forwards the publications. If that member fails, the client switches to another member, and misses the publications
-    /// sent in the meantime.
-    /// </remarks>
-    /// <param name="pattern">
-    /// The pattern, such as <c>orders.eu.created</c>, <c>orders.*.created</c> or <c>orders.&gt;</c>. See <see cref="TopicPattern"/>.
-    /// </param>
-    /// <param name="handler">
-    /// Handles a publication. The topic is in <see cref="MessageContext.Topic"/>. The handler can be called concurrently, and its token is cancelled
-    /// when the node stops. If the handler throws, the publisher gets <see cref="SendOutcome.Failed"/>.
-    /// </param>
-    /// <param name="options">The queue group and the timeout. Default: no group, 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels this call and withdraws the subscription. It has no effect after the call has completed.</param>
-    /// <returns>
-    /// A registration that ends the subscription when it is disposed. The handler then gets no further publications. Disposal completes when the
-    /// members have confirmed the removal, or after <see cref="SubscribeOptions.Timeout"/>.
-    /// </returns>
-    /// <exception cref="TopicException">The pattern is not valid. The message gives the error and its position.</exception>
-    /// <exception cref="ArgumentException">An option is out of range.</exception>
-    /// <exception cref="SubscriptionLimitException">The node has too many subscriptions.</exception>
-    /// <exception cref="SubscribeException">
-    /// Some members did not confirm in time, so the subscription was withdrawn. The exception names them.
-    /// </exception>
-    /// <exception cref="MetadataLimitException">
-    /// The node's metadata leaves no room to announce subscriptions, so the subscription was withdrawn.
-    /// </exception>
-    /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
-    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
+    /// <inheritdoc/>
     public async Task<IAsyncDisposable> SubscribeAsync(
         string pattern,
         Func<MessageContext, CancellationToken, ValueTask> handler,
@@ -116,13 +70,7 @@ public sealed class GossipTopics
         return await AddAsync(pattern, new HandlingConsumer(handler), SubscribeOptions.Checked(options), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Subscribes to publications of a registered type. If a matching publication has another type, its publisher gets
-    /// <see cref="SendOutcome.Failed"/>.
-    /// </summary>
-    /// <inheritdoc cref="SubscribeAsync(string, Func{MessageContext, CancellationToken, ValueTask}, SubscribeOptions?, CancellationToken)"/>
-    /// <typeparam name="T">The type. It must be registered with <see cref="MessageTypeRegistry"/>.</typeparam>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
+    /// <inheritdoc/>
     public Task<IAsyncDisposable> SubscribeAsync<T>(
         string pattern,
         Func<T, MessageContext, CancellationToken, ValueTask> handler,
@@ -130,14 +78,14 @@ public sealed class GossipTopics
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var type = _types.NumberOf<T>();
+        var type = _types.NumberOrNull<T>();
         return SubscribeAsync(
             pattern,
-            (context, token) => context.Type == type
+            (context, token) => type is null || context.Type == type
                 ? handler(context.Read<T>(), context, token)
                 : throw new PayloadException(
                     $"The publication to '{UntrustedText.Clean(context.Topic)}' is of message type {context.Type}, but the subscription is for {typeof(T)}, "
-                    + $"which is type {type}."),
+                    + $"which is type {type}. Register the type with the same number on all nodes."),
             options,
             cancellationToken);
     }
@@ -145,7 +93,7 @@ public sealed class GossipTopics
     /// <summary>
     /// Subscribes with an inbox instead of a handler. When the inbox is full, publications are refused, and their publishers get the reason.
     /// </summary>
-    /// <inheritdoc cref="SubscribeAsync(string, Func{MessageContext, CancellationToken, ValueTask}, SubscribeOptions?, CancellationToken)" path="/exception"/>
+    /// <inheritdoc cref="IGossipTopics.SubscribeAsync{T}" path="/exception"/>
     /// <param name="pattern">The pattern. See <see cref="TopicPattern"/>.</param>
     /// <param name="options">The queue group, the timeout, and the capacity of the inbox. Default: no group, 5 seconds, 256 publications.</param>
     /// <param name="cancellationToken">Cancels this call and withdraws the subscription. It has no effect after the call has completed.</param>
@@ -166,43 +114,14 @@ public sealed class GossipTopics
         }
     }
 
-    /// <summary>Publishes an object of a registered type to all subscribers of a topic, including this node.</summary>
-    /// <inheritdoc cref="PublishAsync(string, int, MessagePayload, SendOptions?, CancellationToken)"/>
-    /// <typeparam name="T">The type. It must be registered.</typeparam>
-    /// <param name="topic">The topic, such as <c>orders.eu.created</c>, without wildcards.</param>
-    /// <param name="message">The object.</param>
-    /// <param name="options">The delivery guarantee, the timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Stops retrying. Subscribers that already have the publication may still handle it.</param>
-    /// <exception cref="PayloadException">The object cannot be encoded.</exception>
+    /// <inheritdoc/>
     public ValueTask<PublishResult> PublishAsync<T>(string topic, T message, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var (type, payload) = _types.Encode(message);
+        var (type, payload) = _types.EncodeValue(message);
         return PublishAsync(topic, type, payload, options, cancellationToken);
     }
 
-    /// <summary>Publishes a payload to all subscribers of a topic, including this node.</summary>
-    /// <remarks>
-    /// A node receives a publication once, and passes it to each of its matching subscriptions. Within a queue group, only one subscription receives it. The
-    /// nodes of a group are chosen round-robin, and suspected members are tried last. If the chosen node definitely did not handle the publication (it
-    /// refused, had no matching subscription or was unreachable), the next node is tried. If the chosen node may have handled it, no other node is tried.
-    /// </remarks>
-    /// <param name="topic">The topic, such as <c>orders.eu.created</c>, without wildcards.</param>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="payload">The content.</param>
-    /// <param name="options">The delivery guarantee, the timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Stops retrying. Subscribers that already have the publication may still handle it.</param>
-    /// <returns>
-    /// The outcome at each subscriber. If there are no subscribers, the result is empty and counts as a success. A failed delivery does not throw, so
-    /// check <see cref="PublishResult.Succeeded"/>.
-    /// </returns>
-    /// <exception cref="TopicException">The topic is not valid. The message gives the error and its position.</exception>
-    /// <exception cref="MessageTypeException">The number is out of range, or the type is not registered.</exception>
-    /// <exception cref="MessageTooLargeException">
-    /// The payload, together with the topic and the queue groups, is larger than <see cref="GossipMessaging.MaxMessageSize"/>, or the headers exceed
-    /// their limits on count or size.
-    /// </exception>
-    /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
-    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
+    /// <inheritdoc/>
     public ValueTask<PublishResult> PublishAsync(
         string topic, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default)
     {

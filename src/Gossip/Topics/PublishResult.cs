@@ -19,7 +19,8 @@ public readonly record struct PublishedTarget(NodeInstance Target, string? Queue
 /// <summary>The outcomes of a publication at all its subscribers.</summary>
 public sealed class PublishResult
 {
-    internal PublishResult(ImmutableArray<PublishedTarget> targets) => Targets = targets;
+    /// <summary>Creates a result from the outcome at each subscriber.</summary>
+    public PublishResult(params ImmutableArray<PublishedTarget> targets) => Targets = targets.IsDefault ? [] : targets;
 
     /// <summary>
     /// The outcomes. The nodes that subscribe without a queue group come first, ordered by node id. One outcome for each queue group follows.
@@ -29,7 +30,10 @@ public sealed class PublishResult
     /// <summary>Whether the topic has no subscribers.</summary>
     public bool IsEmpty => Targets.IsEmpty;
 
-    /// <summary>Whether the publication succeeded at every subscriber. Also true if there are no subscribers.</summary>
+    /// <summary>
+    /// Whether the publication succeeded at every subscriber. True if there was no subscriber, whereas <see cref="SendResult.Succeeded"/> is false without a
+    /// target.
+    /// </summary>
     public bool Succeeded => Targets.All(static target => target.Succeeded);
 
     /// <summary>Formats the outcome at each subscriber, for display and logging.</summary>

@@ -7,7 +7,8 @@ namespace Gossip;
 /// </summary>
 public sealed class SubscriptionLimitException : GossipException
 {
-    internal SubscriptionLimitException(string message)
+    /// <summary>Creates the exception.</summary>
+    public SubscriptionLimitException(string message)
         : base(message)
     {
     }
@@ -16,7 +17,8 @@ public sealed class SubscriptionLimitException : GossipException
 /// <summary>Thrown when some members did not confirm a subscription in time. The subscription was withdrawn.</summary>
 public sealed class SubscribeException : GossipException
 {
-    internal SubscribeException(string pattern, TimeSpan timeout, ImmutableArray<NodeInstance> unanswered)
+    /// <summary>Creates the exception.</summary>
+    public SubscribeException(string pattern, TimeSpan timeout, ImmutableArray<NodeInstance> unanswered)
         : base($"The subscription to '{pattern}' was withdrawn, because {unanswered.Length} of the members did not answer within {timeout}: "
             + $"{string.Join(", ", unanswered)}. Subscribe again. If these members are slow, raise SubscribeOptions.Timeout.") =>
         Unanswered = unanswered;

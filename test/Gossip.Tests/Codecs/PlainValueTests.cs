@@ -48,7 +48,7 @@ public sealed class PlainValueTests
     {
         var error = Assert.Throws<PayloadException>(static () => MessagePayload.FromValue(new List<object> { new Version(1, 2), new { Count = 2 } }));
 
-        Assert.Contains("register the type", error.Message, StringComparison.Ordinal);
+        Assert.Contains("MessagePayload.From(value)", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

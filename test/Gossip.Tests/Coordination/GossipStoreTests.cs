@@ -27,12 +27,64 @@ public sealed class GossipStoreTests
     }
 
     [Fact]
-    public async Task Object_needs_a_registered_type()
+    public async Task Values_need_no_registered_type()
     {
-        await Assert.ThrowsAsync<MessageTypeException>(() => _ann.Store.SetAsync("settings", new Settings(3), cancellationToken: Token));
-        _ann.Types.Register<Settings>(MessageTypeNumber.FirstUser);
-        await _ann.Store.SetAsync("settings", new Settings(3), cancellationToken: Token);
-        Assert.Equal(new Settings(3), (await _ann.Store.GetAsync("settings", Token))!.Read<Settings>());
+        await RoundTripAsync(42);
+        await RoundTripAsync(ulong.MaxValue);
+        await RoundTripAsync(2.5);
+        await RoundTripAsync(true);
+        await RoundTripAsync("42");
+        await RoundTripAsync(DayOfWeek.Friday);
+        await RoundTripAsync(TimeSpan.FromSeconds(3));
+        await RoundTripAsync(new Settings(3));
+        await RoundTripAsync(new List<Settings> { new(1), new(2) });
+        await _ann.Store.SetAsync<object>("key", "declared as an object", Token);
+
+        Assert.Equal("declared as an object", await _bob.Store.GetAsync<string>("key", Token));
+        await Assert.ThrowsAsync<PayloadException>(() => _bob.Store.GetAsync<Settings>("key", Token));
+        Assert.Null(await _bob.Store.GetAsync<Settings>("missing", Token));
+        Assert.Null(await _bob.Store.GetAsync<int?>("missing", Token));
+
+        async Task RoundTripAsync<T>(T value)
+        {
+            await _ann.Store.SetAsync("key", value, Token);
+            Assert.Equal(value, await _bob.Store.GetAsync<T>("key", Token));
+        }
+    }
+
+    [Fact]
+    public async Task Number_that_was_set_is_incremented_and_read()
+    {
+        await _ann.Store.SetAsync("n", 42, Token);
+        await _ann.Store.CommitAsync(static changes => changes.Set("m", -5L), Token);
+
+        Assert.Equal((43, -4), (await _bob.Store.IncrementAsync("n", Token), await _bob.Store.IncrementAsync("m", Token)));
+        Assert.Equal(43, await _bob.Store.GetAsync<int?>("n", Token));
+        Assert.Equal(43m, await _bob.Store.GetAsync<decimal>("n", Token));
+        Assert.Equal(-4.0, await _bob.Store.GetAsync<double>("m", Token));
+        await Assert.ThrowsAsync<PayloadException>(() => _bob.Store.GetAsync<uint>("m", Token));
+    }
+
+    /// <summary>Released versions wrote these bytes, and needed the registrations to do so.</summary>
+    [Fact]
+    public async Task Registered_types_keep_their_bytes_and_are_read_without_registration()
+    {
+        _ann.Types.Register<int>(MessageTypeNumber.FirstUser);
+        _ann.Types.Register<Settings>(MessageTypeNumber.FirstUser + 1);
+        var (number, settings) = (await _ann.Store.SetAsync("n", 42, Token), await _ann.Store.SetAsync("settings", new Settings(3), Token));
+
+        Assert.Equal((PayloadKind.MessagePack, "2A"), (number!.Value.Kind, Convert.ToHexString(number.Value.Encoded.Span)));
+        Assert.Equal(settings!.Value.Encoded, (await _bob.Store.SetAsync("same", new Settings(3), Token))!.Value.Encoded);
+        Assert.Equal((42, new Settings(3)), (await _bob.Store.GetAsync<int>("n", Token), await _bob.Store.GetAsync<Settings>("settings", Token)));
+    }
+
+    [Fact]
+    public async Task Value_that_could_not_be_read_back_is_refused()
+    {
+        await Assert.ThrowsAsync<PayloadException>(() => _ann.Store.SetAsync("key", new System.Text.StringBuilder("lost"), Token));
+        await Assert.ThrowsAsync<PayloadException>(() => _ann.Store.SetAsync("key", Token, cancellationToken: Token));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => _ann.Store.SetAsync("key", (Settings?)null, Token));
+        Assert.Null(await _ann.Store.GetAsync("key", Token));
     }
 
     [Fact]

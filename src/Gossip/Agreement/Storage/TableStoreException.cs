@@ -6,7 +6,8 @@ namespace Gossip;
 /// </summary>
 public sealed class TableStoreException : GossipException
 {
-    internal TableStoreException(TableStoreFailure failure, string message, Exception? innerException = null)
+    /// <summary>Creates the exception.</summary>
+    public TableStoreException(TableStoreFailure failure, string message, Exception? innerException = null)
         : base(message, innerException) => Failure = failure;
 
     /// <summary>Gets the reason for the failure. The exception's message explains it and names the remedy.</summary>

@@ -51,7 +51,7 @@ internal static class PlainValue
             default:
                 throw new PayloadException(
                     $"{value.GetType()} is not a plain value. "
-                    + "Use numbers, text, bytes, times, and lists and dictionaries of them, or register the type with MessageTypes.Register.");
+                    + "Use numbers, text, bytes, times, and lists and dictionaries of them, or encode an object with MessagePayload.From(value).");
         }
     }
 

@@ -98,7 +98,7 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
         _terms[name] = term;
         try
         {
-            await work(new GossipLock(new Leadership(held, term)), cancellationToken).ConfigureAwait(false);
+            await work(new LockHandle(new Leadership(held, term)), cancellationToken).ConfigureAwait(false);
             return !HasEnded();
         }
         catch (Exception e) when (e is OperationCanceledException or LockLostException && (HasEnded() || (e as LockLostException)?.Name == name))

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Coordination;
 
 namespace Gossip;
@@ -6,6 +7,9 @@ namespace Gossip;
 public sealed class StoreEntry
 {
     private readonly MessageTypeRegistry _types;
+
+    /// <summary>Creates an entry, for a test. <see cref="MessagePayload.From{T}(T)"/> encodes its value.</summary>
+    public StoreEntry(string key, MessagePayload value, long version = 1) => (Key, Value, Version, _types) = (key, value, version, new MessageTypeRegistry());
 
     internal StoreEntry(StoredEntry entry, MessageTypeRegistry types) =>
         (Key, Value, Version, _types) = (entry.Key, new MessagePayload(entry.Kind, entry.Value), entry.Version, types);
@@ -27,17 +31,23 @@ public sealed class StoreEntry
     /// <exception cref="PayloadException">The value is not text.</exception>
     public string ReadText() => Value.ReadText();
 
-    /// <summary>
-    /// Reads the value as a registered type (see <see cref="GossipOptions.MessageTypes"/>), or as <see cref="string"/>, a byte array,
-    /// <see cref="ReadOnlyMemory{T}"/> of bytes or <see cref="System.Text.Json.JsonElement"/>.
-    /// </summary>
+    /// <summary>Reads the value as text, a number, bytes, or a type of your own. The type needs no registration, except with trimming.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value, never null.</returns>
     /// <exception cref="PayloadException">The value has a different encoding, or cannot be decoded as the type.</exception>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
-    public T Read<T>() => _types.Decode<T>(Value);
+    public T Read<T>() => _types.Decode<T>(
+        Value.Kind == PayloadKind.Text && !MessagePayload.IsBuiltInType<T>()
+            && long.TryParse(Value.Encoded.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+            ? MessagePayload.FromValue(number)
+            : Value);
 
     /// <summary>Returns the key with the version, for logs.</summary>
     /// <returns>The text.</returns>
     public override string ToString() => $"{Key} (version {Version})";
+
+    /// <summary>Encodes the value of an entry. A whole number becomes text, which an increment can change, unless its type is registered.</summary>
+    internal static MessagePayload Encode<T>(T value, MessageTypeRegistry types) =>
+        value is sbyte or byte or short or ushort or int or uint or long or (ulong and <= (ulong)long.MaxValue) && types.NumberOrNull<T>() is null
+            ? MessagePayload.FromText(string.Create(CultureInfo.InvariantCulture, $"{value}"))
+            : types.EncodeValue(value).Payload;
 }

@@ -5,7 +5,8 @@ namespace Gossip;
 /// </summary>
 public sealed class StoreNumberException : GossipException
 {
-    internal StoreNumberException(IReadOnlyList<string> keys)
+    /// <summary>Creates the exception.</summary>
+    public StoreNumberException(IReadOnlyList<string> keys)
         : base($"Cannot increment '{string.Join("' or '", keys)}': its value is not a whole number, or the sum would be out of range. "
             + "Write a number first, or use another key.")
     {

@@ -5,7 +5,8 @@ namespace Gossip;
 /// <summary>
 /// A set of store changes that are applied atomically: all of them if all conditions hold, otherwise none. See <see cref="GossipStore.CommitAsync"/>.
 /// </summary>
-public sealed class StoreTransaction
+/// <remarks>The methods are virtual so that a test can record them with a mock.</remarks>
+public class StoreTransaction
 {
     /// <summary>The maximum number of changes in one transaction: 128. The same limit applies separately to its conditions.</summary>
     public const int MaxCount = CoordinationLimits.MaxEdits;
@@ -14,6 +15,9 @@ public sealed class StoreTransaction
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
     private readonly List<GossipLock> _locks = [];
+
+    /// <summary>Creates an empty transaction, for a test of the callback that fills it.</summary>
+    public StoreTransaction() => _types = new MessageTypeRegistry();
 
     internal StoreTransaction(MessageTypeRegistry types) => _types = types;
 
@@ -34,14 +38,14 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
-    public StoreTransaction IfAbsent(string key) => AddCondition(StoreConditionKind.Absent, key);
+    public virtual StoreTransaction IfAbsent(string key) => AddCondition(StoreConditionKind.Absent, key);
 
     /// <summary>Commits only if an entry exists.</summary>
     /// <param name="key">The key.</param>
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
-    public StoreTransaction IfExists(string key) => AddCondition(StoreConditionKind.Exists, key);
+    public virtual StoreTransaction IfExists(string key) => AddCondition(StoreConditionKind.Exists, key);
 
     /// <summary>Commits only if an entry still has the given version.</summary>
     /// <param name="key">The key.</param>
@@ -49,7 +53,7 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
-    public StoreTransaction IfVersion(string key, long version) => AddCondition(StoreConditionKind.Version, key, version);
+    public virtual StoreTransaction IfVersion(string key, long version) => AddCondition(StoreConditionKind.Version, key, version);
 
     /// <summary>
     /// Commits only if a lock is still held. This node checks the lock before it sends the commit, and the store checks it at the moment of the commit.
@@ -57,7 +61,7 @@ public sealed class StoreTransaction
     /// </summary>
     /// <param name="held">The lock.</param>
     /// <returns>This transaction.</returns>
-    public StoreTransaction While(GossipLock held)
+    public virtual StoreTransaction While(GossipLock held)
     {
         ArgumentNullException.ThrowIfNull(held);
         _locks.Add(held);
@@ -72,7 +76,7 @@ public sealed class StoreTransaction
     /// <exception cref="CoordinationLimitException">The key or the value is too large.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text, or the transaction already changes it.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="SetOptions.TimeToLive"/> is zero, negative or more than 100 years.</exception>
-    public StoreTransaction Set(string key, MessagePayload value, SetOptions? options = null)
+    public virtual StoreTransaction Set(string key, MessagePayload value, SetOptions? options = null)
     {
         options ??= new SetOptions();
         CoordinationLimitException.ValidateName(key, "the key");
@@ -99,18 +103,18 @@ public sealed class StoreTransaction
         return AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), value.Size);
     }
 
-    /// <summary>Writes an entry whose value is text, bytes or an object of a registered type.</summary>
-    /// <typeparam name="T">The type.</typeparam>
+    /// <summary>Writes an entry whose value is text, a number, bytes, or an object of your own.</summary>
+    /// <typeparam name="T">The type. It needs no registration, except with trimming.</typeparam>
     /// <inheritdoc cref="Set(string, MessagePayload, SetOptions?)"/>
-    /// <exception cref="MessageTypeException">The type is not registered. See <see cref="GossipOptions.MessageTypes"/>.</exception>
-    public StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, _types.EncodeValue(value), options);
+    /// <exception cref="PayloadException">The value cannot be encoded, or could not be read back.</exception>
+    public virtual StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, StoreEntry.Encode(value, _types), options);
 
     /// <summary>Removes an entry, if it exists.</summary>
     /// <param name="key">The key. A transaction can change each key only once.</param>
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text, or the transaction already changes it.</exception>
-    public StoreTransaction Delete(string key) => AddEdit(new DeleteEntry(CoordinationLimitException.ValidateName(key, "the key")));
+    public virtual StoreTransaction Delete(string key) => AddEdit(new DeleteEntry(CoordinationLimitException.ValidateName(key, "the key")));
 
     /// <summary>Adds an amount to the whole number in an entry. An entry that does not exist counts as 0.</summary>
     /// <param name="key">The key. A transaction can change each key only once.</param>
@@ -118,7 +122,8 @@ public sealed class StoreTransaction
     /// <returns>This transaction.</returns>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text, or the transaction already changes it.</exception>
-    public StoreTransaction Increment(string key, long amount) => AddEdit(new AddToEntry(CoordinationLimitException.ValidateName(key, "the key"), amount));
+    public virtual StoreTransaction Increment(string key, long amount) =>
+        AddEdit(new AddToEntry(CoordinationLimitException.ValidateName(key, "the key"), amount));
 
     internal WriteStore Build()
     {

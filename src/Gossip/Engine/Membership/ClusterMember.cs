@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text.Json.Serialization;
 using Gossip.Primitives;
@@ -8,9 +9,14 @@ namespace Gossip;
 /// <summary>An immutable snapshot of one member, as this node sees it. Each change to the member creates a new snapshot.</summary>
 public sealed record ClusterMember
 {
-    internal ClusterMember()
+    /// <summary>Creates a member whose required properties the caller sets.</summary>
+    public ClusterMember()
     {
     }
+
+    /// <summary>Creates an alive member on loopback that is not the local node, for a test. Set the properties that the test needs.</summary>
+    [SetsRequiredMembers]
+    public ClusterMember(NodeId id) => (Instance, Address, State) = (new NodeInstance(id, 1), new IPEndPoint(IPAddress.Loopback, 0), MemberState.Alive);
 
     /// <summary>The identity of the node, which stays the same across restarts.</summary>
     public NodeId Id => Instance.Id;

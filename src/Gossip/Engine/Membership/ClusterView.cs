@@ -10,6 +10,13 @@ namespace Gossip;
 /// </summary>
 public sealed class ClusterView
 {
+    /// <summary>Creates a view from members in any order, for a test. The member with <see cref="ClusterMember.IsLocal"/> is <see cref="Local"/>.</summary>
+    public ClusterView(params IEnumerable<ClusterMember> members)
+    {
+        (Version, Members) = (1, [.. members.OrderBy(static member => member.Id)]);
+        Local = Members.FirstOrDefault(static member => member.IsLocal) ?? Empty.Local;
+    }
+
     internal ClusterView(long version, ClusterMember local, ImmutableArray<ClusterMember> members)
     {
         Version = version;

@@ -3,7 +3,8 @@ namespace Gossip;
 /// <summary>Thrown when a change would make a node's tags and metadata exceed a limit. The change is not applied.</summary>
 public sealed class MetadataLimitException : GossipException
 {
-    internal MetadataLimitException(string quantity, int actual, int maximum, string remedy)
+    /// <summary>Creates the exception.</summary>
+    public MetadataLimitException(string quantity, int actual, int maximum, string remedy)
         : base($"{quantity} would be {actual}, but the limit is {maximum}. {remedy}")
     {
         Actual = actual;

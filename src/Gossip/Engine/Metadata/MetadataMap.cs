@@ -10,6 +10,10 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
 {
     private readonly Fact[] _facts; // ordered by key, without tombstones
 
+    /// <summary>Creates a map with the given entries, for a test.</summary>
+    public MetadataMap(IReadOnlyDictionary<string, MetadataValue> entries) =>
+        _facts = Empty.With(entries.Select(static entry => Fact.Create(FactKind.Metadata, entry.Key, entry.Value, 1)))._facts;
+
     private MetadataMap(Fact[] facts) => _facts = facts;
 
     /// <summary>An empty map.</summary>

@@ -10,7 +10,7 @@ public sealed class MessageContext
 
     /// <summary>
     /// Creates a context for tests that call a handler directly. The context describes a reliable message with no content and no headers. Set the properties
-    /// that the handler reads.
+    /// that the handler reads, such as <c>Payload = MessagePayload.From(order)</c>.
     /// </summary>
     [SetsRequiredMembers]
     public MessageContext()
@@ -69,13 +69,9 @@ public sealed class MessageContext
     /// <inheritdoc cref="MessagePayload.ReadJson()"/>
     public JsonElement ReadJson() => Payload.ReadJson();
 
-    /// <summary>
-    /// Reads the content as a registered type, or as <see cref="string"/>, a byte array, <see cref="ReadOnlyMemory{T}"/> of bytes or
-    /// <see cref="JsonElement"/>.
-    /// </summary>
+    /// <summary>Reads the content as text, a number, bytes, or a type of your own. The type needs no registration, except with trimming.</summary>
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value, never null.</returns>
     /// <exception cref="PayloadException">The content cannot be read as <typeparamref name="T"/>.</exception>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
     public T Read<T>() => _types.Decode<T>(Payload);
 }

@@ -6,6 +6,9 @@ public static class MessageTypeNumber
     /// <summary>The first number for other libraries that build on this library: 64. Lower numbers are reserved.</summary>
     public const int FirstLibrary = 64;
 
+    /// <summary>The number of a publication whose type is not registered: 127.</summary>
+    public const int Unregistered = 127; // nodes of 0.1.0 refuse publications with a number below FirstLibrary
+
     /// <summary>The first number for applications: 128.</summary>
     public const int FirstUser = 128;
 

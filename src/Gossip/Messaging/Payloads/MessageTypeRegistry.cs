@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Codecs;
 
@@ -11,8 +10,8 @@ namespace Gossip;
 /// <summary>Maps .NET types to message type numbers and codecs. All nodes of a cluster must use the same numbers. Thread-safe.</summary>
 /// <remarks>
 /// Registered types are written as MessagePack unless another codec is chosen. A node can read a message in any codec that it knows.
-/// <see cref="string"/>, byte arrays, <see cref="ReadOnlyMemory{T}"/> of bytes and <see cref="JsonElement"/> need no JSON contract or codec, and can
-/// be read without registration.
+/// Messages and requests need a number, because it selects their handler. Publications and the values of the store do not. With trimming or native AOT,
+/// register your own types for those too, with a <see cref="JsonTypeInfo{T}"/>.
 /// </remarks>
 public sealed class MessageTypeRegistry
 {
@@ -84,8 +83,8 @@ public sealed class MessageTypeRegistry
     /// The number is out of range, the number or type is already registered, or serializing the type would lose data. In the last case, the exception message
     /// names the affected property or field and what to change.
     /// </exception>
-    [RequiresUnreferencedCode("Finds the JSON contract of T by reflection. Use the overload that takes JsonTypeInfo<T> when trimming.")]
-    [RequiresDynamicCode("Finds the JSON contract of T by reflection. Use the overload that takes JsonTypeInfo<T> for native AOT.")]
+    [RequiresUnreferencedCode(PayloadContracts.NeedsReflection)]
+    [RequiresDynamicCode(PayloadContracts.NeedsReflection)]
     public void Register<T>(int number)
     {
         Add(number, MessagePayload.IsBuiltInType<T>() ? null : Contract(), codec: null);
@@ -151,6 +150,8 @@ public sealed class MessageTypeRegistry
 
     internal int NumberOf<T>() => Find<T>().Number;
 
+    internal int? NumberOrNull<T>() => _byType.TryGetValue(typeof(T), out var found) ? found.Number : null;
+
     internal (int Number, MessagePayload Payload) Encode<T>(T value)
     {
         var (number, contract, codec, _) = Find<T>();
@@ -169,8 +170,9 @@ public sealed class MessageTypeRegistry
             : MessagePayload.Borrow(value, codec ?? DefaultCodec, (JsonTypeInfo<T>?)contract, out buffer));
     }
 
-    /// <summary>Encodes a value that is stored or sent without its type number. Text and bytes therefore need no registration.</summary>
-    internal MessagePayload EncodeValue<T>(T value) => MessagePayload.TryFromBuiltInType(value, out var payload) ? payload : Encode(value).Payload;
+    /// <summary>Encodes a value that is stored or published, so that its type need not be registered.</summary>
+    internal (int Number, MessagePayload Payload) EncodeValue<T>(T value) =>
+        _byType.ContainsKey(typeof(T)) ? Encode(value) : (MessageTypeNumber.Unregistered, MessagePayload.FromUnregistered(value, DefaultCodec));
 
     internal T Decode<T>(in MessagePayload payload)
     {
@@ -179,11 +181,11 @@ public sealed class MessageTypeRegistry
             return value;
         }
 
-        var (_, contract, codec, _) = Find<T>();
-        codec = codec?.Kind == payload.Kind ? codec : Codec((int)payload.Kind);
+        var isRegistered = _byType.TryGetValue(typeof(T), out var found);
+        var codec = found.Codec?.Kind == payload.Kind ? found.Codec : Codec((int)payload.Kind);
         return codec is null
             ? throw new PayloadException($"The payload is {payload.Kind} and cannot be read as {typeof(T)}.")
-            : payload.Read(codec, (JsonTypeInfo<T>?)contract);
+            : payload.Read(codec, isRegistered ? (JsonTypeInfo<T>?)found.Contract : PayloadContracts.ForUnregistered<T>(codec));
     }
 
     /// <summary>

@@ -44,8 +44,9 @@ public readonly record struct TargetResult(NodeInstance Target, SendOutcome Outc
 /// <summary>The outcomes of a message at all its targets. Immutable, and possibly shared by messages with equal outcomes.</summary>
 public sealed class SendResult
 {
-    internal SendResult(ImmutableArray<TargetResult> targets) =>
-        (Targets, Succeeded) = (targets, !targets.IsEmpty && targets.All(static target => target.Succeeded));
+    /// <summary>Creates a result from the outcome at each target.</summary>
+    public SendResult(params ImmutableArray<TargetResult> targets) =>
+        (Targets, Succeeded) = (targets.IsDefault ? [] : targets, !targets.IsDefaultOrEmpty && targets.All(static target => target.Succeeded));
 
     /// <summary>The outcome for each target, ordered by node id.</summary>
     public ImmutableArray<TargetResult> Targets { get; }
@@ -53,7 +54,9 @@ public sealed class SendResult
     /// <summary>Whether the message had no target, so that nothing was sent.</summary>
     public bool IsEmpty => Targets.IsEmpty;
 
-    /// <summary>Whether the message had at least one target, and succeeded at every target.</summary>
+    /// <summary>
+    /// Whether the message succeeded at every target. False if there was no target, whereas <c>PublishResult.Succeeded</c> is true without a subscriber.
+    /// </summary>
     public bool Succeeded { get; }
 
     /// <summary>Formats the outcome at each target, for people and logs.</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gossip;
 
 /// <summary>A message for <see cref="GossipChannels.Outbox"/>.</summary>
@@ -11,4 +13,5 @@ public sealed record OutgoingMessage(Target Target, int Type, MessagePayload Pay
 /// <param name="Message">The message.</param>
 /// <param name="Failed">The targets for which it failed, each with the reason. Empty if the message could not be sent at all, or had no target.</param>
 /// <param name="Error">The exception that kept the message from being sent at all, or null.</param>
-public sealed record UnsentMessage(OutgoingMessage Message, IReadOnlyList<TargetResult> Failed, Exception? Error);
+public sealed record UnsentMessage(
+    OutgoingMessage Message, IReadOnlyList<TargetResult> Failed, [property: JsonConverter(typeof(ErrorJsonConverter))] Exception? Error);

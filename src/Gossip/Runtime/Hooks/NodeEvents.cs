@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip;
@@ -23,4 +24,5 @@ public sealed record MemberChanged(ClusterChange Change) : NodeEvent;
 /// <param name="Id">The id of the log message.</param>
 /// <param name="Message">The message.</param>
 /// <param name="Error">The exception, or null.</param>
-public sealed record NodeWarned(LogLevel Level, EventId Id, string Message, Exception? Error) : NodeEvent;
+public sealed record NodeWarned(
+    LogLevel Level, EventId Id, string Message, [property: JsonConverter(typeof(ErrorJsonConverter))] Exception? Error) : NodeEvent;

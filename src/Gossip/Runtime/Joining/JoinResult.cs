@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gossip;
 
 /// <summary>The reason why a join through one address failed.</summary>
@@ -62,7 +64,8 @@ public enum JoinFailure
 /// <param name="Failure">The reason for the failure, or <see cref="JoinFailure.None"/>.</param>
 /// <param name="By">The node that accepted this one, or null.</param>
 /// <param name="Error">An exception that describes the failure and how to fix it, or null if the join succeeded.</param>
-public sealed record JoinResult(string Address, JoinFailure Failure, NodeInstance? By, GossipException? Error)
+public sealed record JoinResult(
+    string Address, JoinFailure Failure, NodeInstance? By, [property: JsonConverter(typeof(ErrorJsonConverter))] GossipException? Error)
 {
     /// <summary>Gets whether the node joined through this address.</summary>
     public bool Succeeded => Failure == JoinFailure.None;
@@ -71,7 +74,8 @@ public sealed record JoinResult(string Address, JoinFailure Failure, NodeInstanc
 /// <summary>Describes a failed join. The message says what to change.</summary>
 public sealed class GossipJoinException : GossipException
 {
-    internal GossipJoinException(JoinFailure failure, string message)
+    /// <summary>Creates the exception.</summary>
+    public GossipJoinException(JoinFailure failure, string message)
         : base(message) => Failure = failure;
 
     /// <summary>Gets the reason.</summary>

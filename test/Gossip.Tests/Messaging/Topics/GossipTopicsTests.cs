@@ -264,7 +264,7 @@ public class GossipTopicsTests
         var wrong = Assert.Single((await a.Topics.PublishAsync("orders.eu", new Receipt(7, 1), cancellationToken: Token)).Targets);
         Assert.Equal(SendOutcome.Failed, wrong.Outcome);
         Assert.Contains("201", wrong.Error, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<MessageTypeException>(() => b.Topics.SubscribeAsync<string>("t", (_, _, _) => default, cancellationToken: Token));
+        Assert.Contains("Register the type", Assert.Single((await a.Topics.PublishAsync("orders.eu", 7, Token)).Targets).Error, StringComparison.Ordinal);
 
         static void Register(GossipOptions options)
         {

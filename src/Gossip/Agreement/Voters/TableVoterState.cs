@@ -1,7 +1,11 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+
 namespace Gossip;
 
 /// <summary>The state of a voter, as this node knows it.</summary>
-public enum TableAcceptorState
+[JsonConverter(typeof(JsonStringEnumConverter<TableVoterState>))]
+public enum TableVoterState
 {
     /// <summary>The voter's node is running, and still has the store that holds its votes.</summary>
     Serving = 0,
@@ -23,4 +27,21 @@ public enum TableAcceptorState
     /// node replaces it, provided that a majority of the voters is still available.
     /// </summary>
     Lost = 3,
+}
+
+/// <summary>Another name for <see cref="TableVoterState"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum TableAcceptorState
+{
+    /// <inheritdoc cref="TableVoterState.Serving"/>
+    Serving = TableVoterState.Serving,
+
+    /// <inheritdoc cref="TableVoterState.Missing"/>
+    Missing = TableVoterState.Missing,
+
+    /// <inheritdoc cref="TableVoterState.Silent"/>
+    Silent = TableVoterState.Silent,
+
+    /// <inheritdoc cref="TableVoterState.Lost"/>
+    Lost = TableVoterState.Lost,
 }
