@@ -10,33 +10,26 @@ namespace Gossip.Agreement;
 /// Pure (no I/O or clocks). The inputs are messages, membership views and the time. The outputs are messages, results, and records for the store. The owner
 /// takes them from the <see cref="AgreementOutbox"/> after each call. Each generation of the node has its own engine.
 /// </remarks>
-internal sealed partial class AgreementEngine
+internal sealed class AgreementEngine
 {
-    private const long InternalTicket = -1;
-
-    private readonly AgreementSetup _setup;
-    private readonly AgreementOutbox _outbox;
+    private readonly AgreementContext _context;
     private readonly ProposerOutbox _proposerOutbox = new();
     private readonly ClientOutbox _clientOutbox = new();
-    private readonly Acceptor _acceptor;
     private readonly AcceptorHandler _handle;
-    private readonly Proposer _proposer;
     private readonly ProposalHandler _proposalHandler;
-    private readonly RegisterClient _client;
-    private readonly Bootstrap _bootstrap;
-    private readonly VoterSelection _voterSelection;
     private readonly Standby _standby;
     private readonly StoreObserver _storeObserver = new();
-    private readonly RoundNoteKeeper _notes = new();
     private readonly TurnQueue _turnQueue;
     private readonly PendingTurns _pendingTurns;
-    private readonly SeededRandom _random;
-    private readonly Dictionary<NodeId, AgreementPeer> _peers = [];
-    private string _storeTrouble = "";
-    private AgreementNotice? _notice;
-    private RegisterId _followedEpoch;
-    private long _nextCheck;
-    private long _coordinatorNeededSince = long.MaxValue;
+    private readonly VoterUpkeep _upkeep;
+    private readonly EpochFollower _follower;
+    private readonly LocalCopy _localCopy;
+    private readonly Succession _succession;
+    private readonly Recovery _recovery;
+    private readonly Leaving _leaving;
+    private readonly AcceptorGate _gate;
+    private readonly OwnNotice _notice;
+    private readonly Diagnosis _diagnosis;
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="acceptor">The node's acceptor, restored from its store.</param>
@@ -44,96 +37,72 @@ internal sealed partial class AgreementEngine
     /// <param name="handle">Passes a request to the acceptor. Defaults to <see cref="Acceptor.Handle"/>. Tests use it to inject faults.</param>
     public AgreementEngine(AgreementSetup setup, Acceptor acceptor, AgreementOutbox outbox, AcceptorHandler? handle = null)
     {
-        (_setup, _acceptor, _outbox, _handle) = (setup, acceptor, outbox, handle ?? acceptor.Handle);
-        var random = _random = new SeededRandom(setup.RandomSeed);
-        _proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(random.NextUInt64()), _proposerOutbox, setup.Maintenance);
-        _proposalHandler = new ProposalHandler(_proposer, setup.ProposerTiming);
-        _client = new RegisterClient(setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _clientOutbox);
-        _bootstrap = new Bootstrap(setup, setup.BootstrapTiming);
-        _voterSelection = new VoterSelection(setup);
+        var random = new SeededRandom(setup.RandomSeed);
+        var proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(random.NextUInt64()), _proposerOutbox, setup.Maintenance);
+        var client = new RegisterClient(setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _clientOutbox);
+        _context = new AgreementContext(setup, outbox, acceptor, proposer, client, random);
+        _handle = handle ?? acceptor.Handle;
+        _proposalHandler = new ProposalHandler(proposer, setup.ProposerTiming);
         _standby = new Standby(setup, acceptor, outbox);
-        _lossMonitor = new QuorumLossMonitor(setup.SuccessionTiming);
         _turnQueue = new TurnQueue(outbox);
         _pendingTurns = new PendingTurns(setup.Self, outbox);
+        _upkeep = new VoterUpkeep(_context);
+        _follower = new EpochFollower(_context, _upkeep, OnSwitching);
+        _localCopy = new LocalCopy(_context);
+        _succession = new Succession(_context, _follower, _localCopy);
+        _recovery = new Recovery(_context, _follower, _localCopy, _succession);
+        _leaving = new Leaving(_context);
+        _gate = new AcceptorGate(_context, _follower, _leaving, _handle);
+        _notice = new OwnNotice(_context, _succession, _storeObserver);
+        _diagnosis = new Diagnosis(_context, _succession);
     }
 
-    /// <summary>The identity of the register that this node uses. None until the node knows a register.</summary>
-    public Lineage Lineage { get; private set; }
+    public Lineage Lineage => _context.Lineage;
 
-    /// <summary>The current voters. Null until the node knows a register.</summary>
-    public Configuration? Configuration => _client.Configuration;
+    public Configuration? Configuration => _context.Configuration;
 
-    /// <summary>The latest value that this node knows to be chosen (accepted by a majority).</summary>
-    public RegisterValue? Known => Later(_client.Known, _proposer.Chosen);
+    public RegisterValue? Known => _context.Known;
 
-    public bool IsLeading => _proposer.IsLeading && _proposer.Register.Epoch > 0;
+    public bool IsLeading => _context.IsLeading;
 
-    public bool IsVoter => Configuration?.Contains(_setup.Acceptor) == true;
+    public bool IsVoter => _context.IsVoter;
 
-    /// <summary>Whether the voters include a store that this node had before its current one.</summary>
-    private bool HasLostVoterStore => Configuration?.Acceptors.Any(voter => voter.Node == _setup.Acceptor.Node && voter != _setup.Acceptor) == true;
+    public bool IsStandby => _context.IsStandby;
 
-    public Acceptor Acceptor => _acceptor;
+    public bool HasStoreFailed => _context.HasStoreFailed;
 
-    public Proposer Proposer => _proposer;
+    public bool MayStop => _leaving.MayStop;
 
-    public IReadOnlyDictionary<NodeId, AgreementPeer> Peers => _peers;
+    public AgreementNotice Notice => _notice.Current;
 
-    public bool HasStoreFailed => _voterSelection.HasStoreFailed;
+    public Acceptor Acceptor => _context.Acceptor;
+
+    public Proposer Proposer => _context.Proposer;
+
+    public IReadOnlyDictionary<NodeId, AgreementPeer> Peers => _context.Peers;
 
     /// <summary>The number of calls that are waiting for an answer.</summary>
-    public int WaitingCount => _client.WaitingCount;
+    public int WaitingCount => _context.Client.WaitingCount;
 
     /// <summary>Describes what the bootstrap is waiting for.</summary>
-    public string WaitReason => ActiveBootstrap.WaitReason;
-
-    /// <summary>The notice that this node announces by gossip. The same instance is returned until its content changes.</summary>
-    public AgreementNotice Notice
-    {
-        get
-        {
-            var configuration = IsVoter || _lossMonitor.IsSuspected ? Configuration : null;
-            var bootstrapList = ActiveBootstrap.OwnIndex >= 0 ? ActiveBootstrap.List!.Id : Guid.Empty;
-            var offersVote = _voterSelection.OffersVote && !(HasLeftRegister && !_lossMonitor.IsFinal);
-            var hasFailed = !offersVote && !_voterSelection.HasWithdrawn;
-            var lostStoreEpoch = HasLostVoterStore ? Configuration!.Epoch : 0;
-            var isUnchanged = _notice is { } reported && reported.Lineage == Lineage && ReferenceEquals(reported.Configuration, configuration)
-                && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
-                && reported.HasFailed == hasFailed && reported.StoreObservations == _storeObserver.Observations;
-            return isUnchanged ? _notice! : _notice = new AgreementNotice
-            {
-                Store = _setup.Acceptor.Store,
-                IsDurable = _setup.IsDurable,
-                OffersVote = offersVote,
-                HasFailed = hasFailed,
-                IsObserver = !_setup.OffersVote,
-                Zone = _setup.Zone,
-                BootstrapList = bootstrapList,
-                InferredBootstrapList = _bootstrap.InferredId,
-                BootstrapIndex = ActiveBootstrap.OwnIndex,
-                Expect = _setup.Bootstrap.Expected,
-                ExpectOf = _setup.Bootstrap.MaxNodes,
-                Lineage = Lineage,
-                Configuration = configuration,
-                LostStoreEpoch = lostStoreEpoch,
-                OpenCount = _setup.OpenCount,
-                Generation = _setup.Self.Generation,
-                StoreObservations = _storeObserver.Observations,
-            };
-        }
-    }
+    public string WaitReason => _succession.ActiveBootstrap.WaitReason;
 
     public long NextDeadline => Math.Min(
-        Math.Min(Math.Min(_proposer.NextDeadline, _client.NextDeadline), Math.Min(_nextCheck, _standby.NextDeadline)),
+        Math.Min(Math.Min(Proposer.NextDeadline, _context.Client.NextDeadline), Math.Min(_context.NextCheck, _standby.NextDeadline)),
         Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline));
+
+    /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
+    private bool NeedsPeriodicCheck =>
+        Configuration is null || IsVoter || (_leaving.HasBegun && !MayStop) || IsLeading || _succession.Loss.IsProven || _succession.Loss.IsFinal
+            || _recovery.Search is not null || _recovery.List is not null;
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)
     {
-        _nextCheck = now;
-        FollowAcceptor(now);
-        _votersExpectedUntil = IsVoter ? now + _setup.VoterTiming.ShutdownTimeout.Ticks : now;
-        JoinOrigin(now);
+        _context.NextCheck = now;
+        _follower.FollowAcceptor(now);
+        _leaving.OnStarted(now);
+        _follower.JoinOrigin(now, _handle);
         ProcessOutput(now);
     }
 
@@ -144,37 +113,37 @@ internal sealed partial class AgreementEngine
         foreach (var peer in view)
         {
             // Requests that a node missed while it was away must not make it look silent when it returns.
-            if (peer is { IsPresent: true, Notice: { } notice } && _peers.GetValueOrDefault(peer.Id) is not { IsPresent: true, Notice: not null })
+            if (peer is { IsPresent: true, Notice: { } notice } && _context.Peers.GetValueOrDefault(peer.Id) is not { IsPresent: true, Notice: not null })
             {
-                _proposer.Responses.OnReply(new AcceptorId(peer.Id, notice.Store));
+                Proposer.Responses.OnReply(new AcceptorId(peer.Id, notice.Store));
             }
         }
 
-        _peers.Clear();
+        _context.Peers.Clear();
         foreach (var peer in view)
         {
-            _peers[peer.Id] = peer;
-            _maxHeight = Math.Max(_maxHeight, peer.Height);
+            _context.Peers[peer.Id] = peer;
+            _localCopy.OnHeight(peer.Height);
         }
 
-        _voterSelection.Departures.OnPeers(_peers);
+        _context.Selection.Departures.OnPeers(_context.Peers);
         CheckStores(now);
-        foreach (var peer in _peers.Values.OrderByDescending(static peer => peer.IsPresent)) // absent members come last: their register may be gone
+        foreach (var peer in _context.Peers.Values.OrderByDescending(static peer => peer.IsPresent)) // absent members come last: their register may be gone
         {
             if (peer.Notice is { Configuration: { } configuration } notice)
             {
-                Follow(now, notice.Lineage, configuration, peer);
+                _follower.Follow(now, notice.Lineage, configuration, peer);
             }
         }
 
-        CheckForLoss(now);
-        if (Configuration is null || _lossMonitor.IsProven || _successorBootstrap is not null || HasVoterToReplace)
+        _succession.CheckForLoss(now);
+        if (Configuration is null || _succession.Loss.IsProven || _succession.Loss.IsFinal || _leaving.HasVoterToReplace)
         {
-            _nextCheck = Math.Min(_nextCheck, now);
+            _context.CheckBy(now);
         }
 
-        PruneResponses();
-        _pendingTurns.OnPeers(IsPresent);
+        _upkeep.PruneResponses();
+        _pendingTurns.OnPeers(_context.IsPresent);
         ProcessOutput(now);
     }
 
@@ -183,55 +152,17 @@ internal sealed partial class AgreementEngine
     {
         if (request is RegisterCopyRequest copyRequest)
         {
-            OnCopyRequest(now, from, copyRequest);
+            _localCopy.OnRequest(now, from, copyRequest);
             ProcessOutput(now);
-            return;
         }
-
-        if (request is RemoveVoter removal)
+        else if (request is RemoveVoter removal)
         {
-            OnRemoveVoter(now, removal);
-            return;
+            _upkeep.OnRemoveVoter(now, removal);
         }
-
-        if (_voterSelection.HasStoreFailed)
+        else if (_gate.TryHandle(now, from, request))
         {
-            return; // the store has failed, so the acceptor cannot record a promise or vote
+            ProcessOutput(now);
         }
-
-        if (!Lineage.IsNone && request switch
-        {
-            Install install => !MayInstall(install.Value, from.Id),
-            Stage { Value.Lineage: { IsNone: false } lineage } => !MayStage(lineage), // otherwise this node would be named a voter of an epoch it never enters
-            _ => false,
-        })
-        {
-            return;
-        }
-
-        if (request is Stage && _shutdown is not null)
-        {
-            return; // this node is stopping, so it would be gone before the next epoch opens
-        }
-
-        var record = _handle(request, out var reply);
-        reply = _notes.OnReply(now, request, reply);
-        reply = reply is Report report && _shutdown is not null ? report with { IsLeaving = true } : reply;
-        _staged = reply is Staged && request is Stage stage ? (stage.Value.Configuration.Epoch, now + _setup.ProposerTiming.StageTimeout.Ticks) : _staged;
-
-        // A refused install gets no reply, because the proposer would react to Absent by sending another install at once.
-        var isRefused = request is Install && reply is Absent;
-        _outbox.Replies.Add(new GatedReply(from, isRefused ? null : reply, record, record is null ? null : _acceptor.CreateCheckpoint()));
-        if (record is InstallRecord)
-        {
-            FollowAcceptor(now);
-        }
-        else if (_acceptor.Register == _proposer.Register && _acceptor.PromisedBallot.Proposer != _setup.Self)
-        {
-            _proposer.OnOtherProposer(now, _acceptor.PromisedBallot);
-        }
-
-        ProcessOutput(now);
     }
 
     /// <summary>Handles an acceptor's reply to this node. The reply is ignored if the sender is not the acceptor that it names.</summary>
@@ -252,12 +183,12 @@ internal sealed partial class AgreementEngine
         }
         else if (ClientReads.IsForRead(reply))
         {
-            _client.OnReply(now, reply);
+            _context.Client.OnReply(now, reply);
         }
         else
         {
-            _shutdown?.OnReply(reply);
-            _proposer.OnReply(now, reply);
+            _leaving.OnReply(reply);
+            Proposer.OnReply(now, reply);
         }
 
         ProcessOutput(now);
@@ -268,7 +199,7 @@ internal sealed partial class AgreementEngine
     {
         if (_proposalHandler.Submit(now, proposal) is { } refusal)
         {
-            _outbox.Answers.Add(refusal);
+            _context.Outbox.Answers.Add(refusal);
         }
 
         ProcessOutput(now);
@@ -277,27 +208,27 @@ internal sealed partial class AgreementEngine
     /// <summary>Handles a proposer's answer to this node's client.</summary>
     public void OnAnswer(long now, NodeId from, ProposalAnswer answer)
     {
-        _client.OnAnswer(now, from, answer);
+        _context.Client.OnAnswer(now, from, answer);
         ProcessOutput(now);
     }
 
     /// <summary>Handles a node that cannot be reached, or whose process ended.</summary>
     public void OnUnreachable(long now, NodeId node)
     {
-        _proposer.OnUnreachable(now, node);
-        _client.OnUnreachable(now, node);
+        Proposer.OnUnreachable(now, node);
+        _context.Client.OnUnreachable(now, node);
         _pendingTurns.OnUnreachable(now, node);
-        ReplaceCoordinator(now, node);
+        _upkeep.ReplaceCoordinator(now, node);
         ProcessOutput(now);
     }
 
     /// <summary>Handles a host that reported that no process listens at an address.</summary>
-    public void OnRefused(NodeEndpoint address) => _voterSelection.Departures.OnRefused(address, _peers.Values);
+    public void OnRefused(NodeEndpoint address) => _context.Selection.Departures.OnRefused(address, _context.Peers.Values);
 
     /// <summary>Asks the first voter that is present for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
     /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>
     public void TakeTurn(long now, long ticket, long deadline) =>
-        _pendingTurns.Request(now, ticket, deadline, (Configuration?.Acceptors ?? []).Select(static voter => voter.Node).Where(IsPresent));
+        _pendingTurns.Request(now, ticket, deadline, (Configuration?.Acceptors ?? []).Select(static voter => voter.Node).Where(_context.IsPresent));
 
     /// <summary>Ends a turn that a caller on this node holds.</summary>
     public void EndTurn(ulong number) => _pendingTurns.End(number);
@@ -313,7 +244,7 @@ internal sealed partial class AgreementEngine
             case TurnStep.End when message.Turn.Owner.Id == from:
                 _turnQueue.End(now, message.Turn);
                 break;
-            case TurnStep.Grant when message.Turn.Owner == _setup.Self:
+            case TurnStep.Grant when message.Turn.Owner == _context.Setup.Self:
                 _pendingTurns.OnGrant(from, message.Turn);
                 break;
         }
@@ -326,30 +257,19 @@ internal sealed partial class AgreementEngine
     /// <param name="trouble">The cause and the remedy, as text.</param>
     public void OnStoreFailed(long now, string trouble = "this node's own store failed")
     {
-        _voterSelection.HasStoreFailed = true;
-        _storeTrouble = trouble;
-        _nextCheck = now;
+        _context.Selection.HasStoreFailed = true;
+        _diagnosis.StoreTrouble = trouble;
+        _context.NextCheck = now;
         ProcessOutput(now);
     }
 
     /// <summary>Handles the recovery of the store: it is writable again, and contains the acceptor's complete state.</summary>
     public void OnStoreRecovered(long now)
     {
-        _voterSelection.HasStoreFailed = false;
-        _nextCheck = now;
+        _context.Selection.HasStoreFailed = false;
+        _context.NextCheck = now;
         CheckStores(now);
         ProcessOutput(now);
-    }
-
-    private void CheckStores(long now)
-    {
-        _storeObserver.Update(_peers, Configuration);
-        if (!_voterSelection.HasStoreFailed && StoreObserver.FindWitness(_peers.Values, _setup) is { } witness)
-        {
-            _outbox.Events.Add(new AgreementEvent(AgreementEventKind.StoreSuperseded, $"{witness.Address}"));
-            OnStoreFailed(
-                now, "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one");
-        }
     }
 
     /// <summary>
@@ -357,33 +277,69 @@ internal sealed partial class AgreementEngine
     /// </summary>
     public void OfferVote(long now, bool offers)
     {
-        _voterSelection.IsLeaving = !offers;
-        _nextCheck = now;
+        _context.Selection.IsLeaving = !offers;
+        _context.NextCheck = now;
         ProcessOutput(now);
+    }
+
+    /// <summary>Begins the shutdown. <see cref="MayStop"/> becomes true when the node may stop.</summary>
+    public void BeginShutdown(long now)
+    {
+        _leaving.Begin(now);
+        ProcessOutput(now);
+    }
+
+    /// <summary>Cancels the shutdown, and offers to vote again.</summary>
+    public void CancelShutdown(long now)
+    {
+        _leaving.Cancel();
+        OfferVote(now, offers: true);
     }
 
     public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, bool isUrgent = false)
     {
-        _client.Change(now, ticket, body, deadline, isUrgent);
+        _context.Client.Change(now, ticket, body, deadline, isUrgent);
         ProcessOutput(now);
     }
 
     public void Read(long now, long ticket, long deadline)
     {
-        _client.Read(now, ticket, deadline);
+        _context.Client.Read(now, ticket, deadline);
         ProcessOutput(now);
     }
 
+    /// <summary>Asks all members for their copies of the register. The result is added to <see cref="AgreementOutbox.Surveys"/>.</summary>
+    public void Survey(long now, long ticket) => Survey(now, ticket, recovers: false);
+
+    /// <summary>
+    /// Creates a successor of the register on this node alone, from the latest copy that a reachable member has. This needs an operator, because only the
+    /// operator can know that the unreachable members will not continue with the old register.
+    /// </summary>
+    /// <remarks>
+    /// The result is added to <see cref="AgreementOutbox.Surveys"/>. The recovery is complete once <see cref="Lineage"/> refers to the successor.
+    /// </remarks>
+    public void Recover(long now, long ticket) => Survey(now, ticket, recovers: true);
+
+    public bool RequestRemoval(NodeId node) => _upkeep.RequestRemoval(node);
+
+    public string DescribeUnavailability(long now) => _diagnosis.DescribeUnavailability(now);
+
+    public string DescribeStandbyTrouble() => _diagnosis.DescribeStandbyTrouble();
+
+    public string? DescribeSupersedingRegister() => _diagnosis.DescribeSupersedingRegister();
+
+    public (TableAcceptorState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now) => _diagnosis.DiagnoseVoter(voter, now);
+
     public void OnTick(long now)
     {
-        if (now >= _proposer.NextDeadline)
+        if (now >= Proposer.NextDeadline)
         {
-            _proposer.OnTick(now);
+            Proposer.OnTick(now);
         }
 
-        if (now >= _client.NextDeadline)
+        if (now >= _context.Client.NextDeadline)
         {
-            _client.OnTick(now);
+            _context.Client.OnTick(now);
         }
 
         _turnQueue.OnTick(now);
@@ -392,7 +348,7 @@ internal sealed partial class AgreementEngine
             _pendingTurns.OnTick(now);
         }
 
-        if (now >= _nextCheck)
+        if (now >= _context.NextCheck)
         {
             CheckRegister(now);
         }
@@ -403,18 +359,152 @@ internal sealed partial class AgreementEngine
     /// <summary>Ends all waiting calls.</summary>
     public void Stop(long now)
     {
-        _client.Stop();
+        _context.Client.Stop();
         _pendingTurns.Stop();
         ProcessOutput(now);
     }
 
-    private static RegisterValue? Later(RegisterValue? one, RegisterValue? other) =>
-        one is null || (other is not null && (other.Lineage.Ordinal, other.Position.Revision).CompareTo((one.Lineage.Ordinal, one.Position.Revision)) > 0)
-            ? other
-            : one;
+    private void Survey(long now, long ticket, bool recovers)
+    {
+        if (_recovery.TryBegin(now, ticket, recovers))
+        {
+            ProcessOutput(now);
+        }
+    }
 
-    private bool IsPresent(NodeId node) => node == _setup.Self.Id || _peers.GetValueOrDefault(node) is { IsPresent: true };
+    private void OnSwitching()
+    {
+        _succession.Reset();
+        _recovery.AbortSurvey($"a successor replaced the {_context.Setup.Name} in the meantime, so try again");
+    }
+
+    private void OnRegisterCopy(long now, RegisterCopy copy)
+    {
+        foreach (var search in new[] { _succession.Search, _recovery.Search })
+        {
+            if (search?.OnReply(copy) == true && search.Incarnation == Lineage.Incarnation && copy.Configuration is { } configuration)
+            {
+                _follower.Follow(now, Lineage, configuration, _context.Peers.GetValueOrDefault(copy.From.Node)); // a later epoch may still have its majority
+            }
+        }
+
+        _context.CheckBy(now);
+    }
+
+    private void CheckStores(long now)
+    {
+        _storeObserver.Update(_context.Peers, Configuration);
+        if (!_context.HasStoreFailed && StoreObserver.FindWitness(_context.Peers.Values, _context.Setup) is { } witness)
+        {
+            _context.Report(AgreementEventKind.StoreSuperseded, $"{witness.Address}");
+            OnStoreFailed(
+                now, "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one");
+        }
+    }
+
+    private void CheckRegister(long now)
+    {
+        var hasRegister = Configuration is not null;
+        _succession.CheckForLoss(now);
+        _recovery.Check(now);
+        _context.NextCheck = NeedsPeriodicCheck ? now + _context.Setup.VoterTiming.Period.Ticks : long.MaxValue;
+        if (!hasRegister)
+        {
+            CheckBootstrap(now);
+        }
+        else if (_succession.Loss.IsFinal)
+        {
+            _succession.CheckForSuccessor(now, isRecovering: _recovery.List is not null);
+        }
+        else if ((IsVoter || IsLeading) && !_succession.Loss.IsProven) // the coordinator keeps checking even after it has been replaced as a voter
+        {
+            _upkeep.CheckVoters(now, Configuration!, Notice);
+        }
+    }
+
+    private void CheckBootstrap(long now)
+    {
+        var (bootstrap, offersVote) = (_context.Bootstrap, _context.Selection.OffersVote);
+        var isBound = bootstrap.List is { } list && Acceptor.Register == new RegisterId(list.Id, 0);
+        var step = offersVote
+            ? bootstrap.Update(now, _context.Peers.Values, isBound, out var voters, Proposer.IsReconfiguring)
+            : bootstrap.Update(now, _context.Peers.Values, isBound: false, out voters);
+        if (step == BootstrapStep.Bind && offersVote && !_follower.TryBind(now, bootstrap.List!, bootstrap.OwnVoterId, lost: default))
+        {
+            bootstrap.Refuse("it has already voted on another list of bootstrap nodes");
+        }
+        else if (step == BootstrapStep.Create && !Proposer.IsReconfiguring)
+        {
+            Proposer.CreateRegister(now, new Lineage(_context.Random.NextGuid(), Guid.Empty, 0), voters, needed: bootstrap.RequiredCount);
+        }
+    }
+
+    /// <summary>
+    /// Completes a call to the engine: passes results between the proposer, the client and the voter selection, and moves their output to the outbox.
+    /// </summary>
+    private void ProcessOutput(long now)
+    {
+        _follower.Synchronize(now);
+        while (_proposerOutbox.Requests.Count + _proposerOutbox.Outcomes.Count + _proposerOutbox.Lost.Count + _proposerOutbox.Reconfigured.Count > 0)
+        {
+            foreach (var request in _proposerOutbox.Requests)
+            {
+                SendRequest(request);
+            }
+
+            foreach (var outcome in _proposerOutbox.Outcomes)
+            {
+                _context.Outbox.Answers.Add(_proposalHandler.CreateAnswer(outcome));
+            }
+
+            foreach (var lost in _proposerOutbox.Lost)
+            {
+                _context.Selection.OnLost(lost);
+                _follower.FollowLostRegister(now, lost);
+            }
+
+            foreach (var (voters, succeeded) in _proposerOutbox.Reconfigured)
+            {
+                var kind = succeeded ? AgreementEventKind.Reconfigured : AgreementEventKind.ReconfigurationFailed;
+                _context.Report(kind, string.Join(' ', voters));
+            }
+
+            _proposerOutbox.Clear();
+            _follower.Synchronize(now);
+        }
+
+        foreach (var request in _clientOutbox.Requests)
+        {
+            SendRequest(request);
+        }
+
+        _context.Outbox.Proposals.AddRange(_clientOutbox.Proposals);
+        _context.Outbox.Results.AddRange(_clientOutbox.Results.Where(result => result.Ticket != VoterUpkeep.InternalTicket));
+        _clientOutbox.Clear();
+        _localCopy.Update(now);
+        _follower.RecordRegister();
+        var mayCopy = IsStandby && _context.Selection.OffersVote && !_context.HasLeftRegister && _recovery.List is null
+            && _context.IsPresent(Configuration!.Acceptors[0].Node);
+        _standby.Update(now, mayCopy ? (_context.Client.Register, Configuration!.Acceptors[0]) : null);
+        _leaving.Update(now);
+        if (NeedsPeriodicCheck)
+        {
+            _context.CheckBy(now + _context.Setup.VoterTiming.Period.Ticks);
+        }
+    }
+
+    private void SendRequest(AcceptorRequest request)
+    {
+        var node = request.Register.Epoch == 0 && request is not Stage ? NodeOf(request.To) : request.To.Node;
+        if (!node.IsNone)
+        {
+            _context.Outbox.Requests.Add((node, request));
+        }
+    }
+
+    private NodeId NodeOf(AcceptorId bootstrapVoter) =>
+        _recovery.List?.IndexOf(bootstrapVoter) >= 0 ? _context.Setup.Self.Id : _succession.ActiveBootstrap.NodeOf(bootstrapVoter);
+
+    /// <summary>Whether a node may answer as an acceptor: for its own store, or for a slot in the bootstrap list that is assigned to that node.</summary>
+    private bool IsFrom(NodeId node, AcceptorId acceptor) => !node.IsNone && (acceptor.Node == node || NodeOf(acceptor) == node);
 }
-
-/// <summary>Passes a request to an acceptor. See <see cref="Acceptor.Handle"/>.</summary>
-internal delegate AcceptorRecord? AcceptorHandler(AcceptorRequest request, out AcceptorReply reply);

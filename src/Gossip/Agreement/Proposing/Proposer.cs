@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Primitives;
 
 namespace Gossip.Agreement;
@@ -7,88 +8,78 @@ namespace Gossip.Agreement;
 /// other proposer can take over at any time, which affects speed but not correctness.
 /// </summary>
 /// <remarks>Pure (no I/O or clocks). The owner processes the <see cref="ProposerOutbox"/> after each call.</remarks>
-internal sealed partial class Proposer(
-    NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
+internal sealed class Proposer
 {
-    /// <summary>The maximum number of pending changes. Urgent changes are admitted up to twice that number.</summary>
-    private const int MaxWaiting = 65536;
+    private readonly ProposerOutbox _outbox;
+    private readonly IRegisterMaintenance? _maintenance;
+    private readonly ProposerState _state;
+    private readonly ChangeQueue _queue;
+    private readonly Rivals _rivals;
+    private readonly VoterChange _change;
+    private readonly Preparation _preparation;
+    private readonly Rounds _rounds;
+    private readonly EpochOpening _opening;
+    private readonly HashSet<NodeId> _unreachable = [];
 
-    private readonly LinkedList<Submission> _waiting = [];
-    private readonly Votes _votes = new();
-    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> _promises = [];
-    private readonly Dictionary<AcceptorId, Position> _held = [];
-    private readonly SessionExpiry _sessions = new(timing.SessionRetention);
-    private readonly History _history = new();
-    private RegisterId _register;
-    private Configuration? _configuration;
-    private RegisterValue? _value;
-    private (RegisterValue Value, Ballot Ballot)? _chosen;
-    private Phase _phase;
-    private Ballot _ballot;
-    private ulong _highestRound;
-    private ulong _tag;
-    private ulong _lastTag;
-    private long _now;
-    private long _resendAt = long.MaxValue;
-    private long _expireAt = long.MaxValue;
-    private long _notBefore;
-    private TimeSpan _backoff = timing.BackoffMin;
-    private NodeInstance _leader;
-    private long _leaderSeenAt = long.MinValue;
-
-    private enum Phase
+    public Proposer(NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
     {
-        /// <summary>The proposer has no promise from a majority.</summary>
-        Idle,
-
-        /// <summary>The proposer is requesting promises (phase 1).</summary>
-        Preparing,
-
-        /// <summary>The proposer is the coordinator, and can start the next round at once.</summary>
-        Leading,
-
-        /// <summary>A round is in progress (phase 2).</summary>
-        Accepting,
-
-        /// <summary>The epoch is sealed (closed to further changes), and the proposer is opening the next one on the new voters.</summary>
-        Installing,
+        (_outbox, _maintenance) = (outbox, maintenance);
+        _state = new ProposerState(timing, outbox);
+        _queue = new ChangeQueue(outbox);
+        _rivals = new Rivals(self, timing, random);
+        _change = new VoterChange(_state, timing, outbox);
+        _preparation = new Preparation(_state);
+        _rounds = new Rounds(_state, timing, _queue, _change, _rivals, maintenance);
+        _opening = new EpochOpening(_state, outbox, _preparation);
     }
 
-    public RegisterId Register => _register;
+    public RegisterId Register => _state.Register;
 
-    public Configuration? Configuration => _configuration;
+    public Configuration? Configuration => _state.Configuration;
 
     /// <summary>The last value that this proposer saw chosen.</summary>
-    public RegisterValue? Chosen => _chosen?.Value;
+    public RegisterValue? Chosen => _state.Chosen?.Value;
 
     /// <summary>The ballot in which <see cref="Chosen"/> was chosen.</summary>
-    public Ballot ChosenBallot => _chosen?.Ballot ?? Ballot.None;
+    public Ballot ChosenBallot => _state.Chosen?.Ballot ?? Ballot.None;
 
-    public bool IsLeading => _phase is Phase.Leading or Phase.Accepting or Phase.Installing;
+    public bool IsLeading => _state.Phase is ProposerPhase.Leading or ProposerPhase.Accepting or ProposerPhase.Installing;
 
-    public int WaitingCount => _waiting.Count + _round.Count;
+    public int WaitingCount => _queue.Count;
 
-    /// <summary>The presumed coordinator: the proposer that this node most recently saw active.</summary>
-    public NodeInstance Leader => _leader;
+    /// <inheritdoc cref="Rivals.Leader"/>
+    public NodeInstance Leader => _rivals.Leader;
 
-    /// <summary>The time at which this node last learned of a round of another proposer.</summary>
-    public long LeaderSeenAt => _leaderSeenAt;
+    /// <inheritdoc cref="Rivals.LeaderSeenAt"/>
+    public long LeaderSeenAt => _rivals.LeaderSeenAt;
 
     /// <summary>Tracks which acceptors are not answering this proposer.</summary>
-    public AcceptorResponses Responses { get; } = new();
+    public AcceptorResponses Responses => _state.Responses;
 
-    /// <summary>Whether there is work that needs the acceptors' promises: queued changes, or a change of the voters.</summary>
-    private bool HasPendingWork => _waiting.Count > 0 || IsReconfiguring;
+    public bool IsReconfiguring => !_change.NextVoters.IsEmpty;
+
+    /// <inheritdoc cref="VoterChange.NextVoters"/>
+    public ImmutableArray<AcceptorId> NextVoters => _change.NextVoters;
+
+    /// <inheritdoc cref="EpochOpening.Value"/>
+    public RegisterValue? OpeningValue => _opening.Value;
 
     public long NextDeadline
     {
         get
         {
-            var next = Math.Min(Math.Min(_resendAt, _expireAt), Math.Min(_stageDeadline, _stageResendAt));
-            next = IsLeading && maintenance is not null ? Math.Min(next, maintenance.NextDeadline) : next;
-            return _phase == Phase.Idle && HasPendingWork ? Math.Min(next, Math.Max(_notBefore, _now)) : next;
+            var next = Math.Min(Math.Min(_state.ResendAt, _queue.NextDeadline), Math.Min(_change.StageDeadline, _change.StageResendAt));
+            next = IsLeading && _maintenance is not null ? Math.Min(next, _maintenance.NextDeadline) : next;
+            return _state.Phase == ProposerPhase.Idle && HasPendingWork ? Math.Min(next, Math.Max(_rivals.NotBefore, _state.Now)) : next;
         }
     }
+
+    /// <summary>Whether there is work that needs the acceptors' promises: queued changes, or a change of the voters.</summary>
+    private bool HasPendingWork => _queue.Waiting.Count > 0 || IsReconfiguring;
+
+    private bool IsSealing => _state.Phase == ProposerPhase.Installing || _rounds.IsSealing;
+
+    private bool MayStage => IsLeading && !IsSealing;
 
     /// <summary>Switches to an epoch (a list of voters), if it is later than the current one or belongs to a different register.</summary>
     /// <param name="now">The time.</param>
@@ -97,35 +88,30 @@ internal sealed partial class Proposer(
     /// <param name="opening">The first value of the epoch, if it is known to be chosen.</param>
     public void Follow(long now, RegisterId register, Configuration configuration, RegisterValue? opening)
     {
-        _now = now;
-        if (_configuration is not null && register.Id == _register.Id && register.Epoch <= _register.Epoch)
+        _state.Now = now;
+        if (_state.Configuration is not null && register.Id == _state.Register.Id && register.Epoch <= _state.Register.Epoch)
         {
             return;
         }
 
-        if (_phase == Phase.Installing && register == _value!.OpenNextEpoch().GetRegisterId(default))
+        if (_state.Phase == ProposerPhase.Installing && register == _state.Value!.OpenNextEpoch().GetRegisterId(default))
         {
             return; // this proposer is opening the epoch itself, and continues once a majority has entered it
         }
 
-        Requeue();
-        if (_register.Epoch > 0 && register.Id != _register.Id)
+        _queue.Requeue();
+        if (_state.Register.Epoch > 0 && register.Id != _state.Register.Id)
         {
-            RedirectClients(default); // the clients of the queued changes may still be using the previous register
+            _queue.RedirectClients(default); // the clients of the queued changes may still be using the previous register
         }
 
-        (_register, _configuration) = (register, configuration);
-        if (register.Epoch == 0)
-        {
-            _bootstrapList = register.Id;
-        }
-
-        _chosen = opening is null ? null : (opening, Ballot.None);
-        _value = opening ?? _value;
-        _held.Clear();
-        _earlierEpoch = null;
-        EndReconfiguration(succeeded: null);
-        StopProposing();
+        (_state.Register, _state.Configuration) = (register, configuration);
+        _state.Chosen = opening is null ? null : (opening, Ballot.None);
+        _state.Value = opening ?? _state.Value;
+        _rounds.OnEpochChanged();
+        _opening.OnEpochChanged();
+        _change.End(succeeded: null);
+        _state.StopProposing();
         Advance();
     }
 
@@ -138,64 +124,122 @@ internal sealed partial class Proposer(
     /// <param name="after">See <see cref="Proposal.After"/>.</param>
     public void Submit(long now, long ticket, Change change, long deadline, bool takeOver, long? after = null)
     {
-        _now = now;
+        _state.Now = now;
         var isUrgent = IsUrgent(change);
-        if (_configuration is null)
+        if (_state.Configuration is null)
         {
             Complete(ticket, Verdict.NoRegister);
         }
-        else if (WaitingCount >= (isUrgent ? 2 * MaxWaiting : MaxWaiting))
+        else if (_queue.IsFull(isUrgent))
         {
             Complete(ticket, Verdict.Busy);
         }
-        else if (_phase == Phase.Idle && !takeOver && _leader != self && _leaderSeenAt + timing.LeaderTimeout.Ticks > now)
+        else if (_state.Phase == ProposerPhase.Idle && !takeOver && _rivals.IsOtherActive(now))
         {
-            outbox.Outcomes.Add(new ProposalOutcome(ticket, Verdict.NotLeader, Leader: _leader));
+            _outbox.Outcomes.Add(new ProposalOutcome(ticket, Verdict.NotLeader, Leader: _rivals.Leader));
         }
         else
         {
-            var submission = new Submission(ticket, change, deadline, after);
-            _ = isUrgent ? _waiting.AddFirst(submission) : _waiting.AddLast(submission);
-            _expireAt = Math.Min(_expireAt, deadline);
-            maintenance?.OnChangeReceived(now, change);
+            _queue.Add(new Submission(ticket, change, deadline, after), isUrgent);
+            _maintenance?.OnChangeReceived(now, change);
             Advance();
         }
     }
 
     /// <inheritdoc cref="IRegisterMaintenance.IsUrgent"/>
-    public bool IsUrgent(Change change) => maintenance?.IsUrgent(change) == true;
+    public bool IsUrgent(Change change) => _maintenance?.IsUrgent(change) == true;
+
+    /// <summary>Creates the register once a majority of the bootstrap nodes answers. From then on, the given voters decide on its value.</summary>
+    /// <param name="now">The time.</param>
+    /// <param name="lineage">The identity of the register.</param>
+    /// <param name="voters">The first voters.</param>
+    /// <param name="content">The initial content if the register is the successor of a lost one, otherwise null.</param>
+    /// <param name="needed">
+    /// The number of bootstrap nodes that must agree, if more than a majority. Nodes without data directories may restart and forget their votes. If all
+    /// must agree, one node that remembers its vote is enough to prevent a second register.
+    /// </param>
+    public void CreateRegister(long now, Lineage lineage, ImmutableArray<AcceptorId> voters, SuccessorContent? content = null, int needed = 0)
+    {
+        _state.Now = now;
+        if (_state.Configuration is null || _state.Register.Epoch > 0)
+        {
+            return; // the register exists
+        }
+
+        if (_state.Phase == ProposerPhase.Leading && _preparation.Promises.Count < needed)
+        {
+            _state.StopProposing(); // too few acceptors have promised, so prepare again
+        }
+
+        _change.Begin(voters);
+        _change.SetNewRegister(lineage, content, needed);
+        Advance();
+    }
+
+    /// <summary>
+    /// Starts a change of the voters, replacing any earlier change that has not reached the seal step. Returns false if this proposer is not the coordinator,
+    /// has no chosen value, is sealing the epoch, or is already making this change. Also returns false for an invalid number of voters.
+    /// </summary>
+    public bool TryReconfigure(long now, ImmutableArray<AcceptorId> voters)
+    {
+        _state.Now = now;
+        if (!MayStage || NextVoters.AsSpan().SequenceEqual(voters.AsSpan()) || _state.Chosen is null
+            || voters.IsEmpty || voters.Length > Configuration.MaxAcceptors)
+        {
+            return false;
+        }
+
+        _change.Begin(voters);
+        _change.Stage(MayStage);
+        return true;
+    }
+
+    /// <summary>Cancels a change of the voters that has become unnecessary, unless the epoch is already being sealed.</summary>
+    public void CancelReconfiguration()
+    {
+        if (_state.Register.Epoch > 0 && !IsSealing)
+        {
+            _change.Cancel();
+        }
+    }
 
     /// <summary>Records that another proposer is active. New changes are redirected to it first.</summary>
     public void OnOtherProposer(long now, Ballot promised)
     {
-        _now = now;
-        if (promised.Round > _highestRound)
+        _state.Now = now;
+        _rivals.OnPromiseSeen(now, promised);
+    }
+
+    /// <summary>Handles a node that cannot be reached. Once any acceptor has refused the ballot, the proposer does not wait for that node's answer.</summary>
+    public void OnUnreachable(long now, NodeId node)
+    {
+        _state.Now = now;
+        if (_state.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting)
         {
-            _highestRound = promised.Round;
-            _leader = promised.Proposer;
-            _leaderSeenAt = now;
+            _unreachable.Add(node);
+            HandleRejection();
+            Advance();
         }
     }
 
     /// <summary>Gets the delta from <paramref name="held"/> to a value that was just decided.</summary>
-    public ValueDelta DeltaSince(Position held, RegisterValue value) => _history.Since(held, value);
+    public ValueDelta DeltaSince(Position held, RegisterValue value) => _rounds.DeltaSince(held, value);
 
     /// <summary>Checks whether a silent acceptor still answers. It may seem silent only because one reply was lost.</summary>
     public void Probe(long now, AcceptorId acceptor)
     {
-        _now = now;
-        Responses.OnRequest(acceptor, now);
-        outbox.Requests.Add(new Query(_value?.Position ?? Position.None, WantsDelta: false) { Register = _register, To = acceptor });
+        _state.Now = now;
+        _state.Send(acceptor, new Query(_state.Value?.Position ?? Position.None, WantsDelta: false), tag: 0);
     }
 
     public void OnReply(long now, AcceptorReply reply)
     {
-        _now = now;
+        _state.Now = now;
 
         // An acceptor that replies with Absent is not voting, so it counts as silent until it sends a different reply.
         if (reply is not Absent)
         {
-            Responses.OnReply(reply.From);
+            _state.Responses.OnReply(reply.From);
         }
 
         switch (reply)
@@ -204,204 +248,240 @@ internal sealed partial class Proposer(
                 OnMoved(moved);
                 return;
             case Absent { IsOtherStore: true } absent:
-                outbox.Lost.Add(absent.To);
+                _outbox.Lost.Add(absent.To);
                 return;
             case Absent absent:
-                OnAbsent(absent);
+                _opening.OnAbsent(absent);
                 return;
-            case Staged or Report { IsLeaving: false } when reply.Tag == _stageTag:
-                OnStaged(reply.From);
+            case Staged or Report { IsLeaving: false } when reply.Tag == _change.StageTag:
+                if (_change.OnStaged(reply.From))
+                {
+                    Advance();
+                }
+
                 return;
             case NeedsBase needs:
-                OnNeedsBase(needs);
+                _rounds.OnNeedsBase(needs);
                 return;
         }
 
-        if (reply.Tag != _tag)
+        if (reply.Tag != _state.Tag)
         {
             return;
         }
 
         switch (reply)
         {
-            case Promise promise when _phase == Phase.Preparing:
+            case Promise promise when _state.Phase == ProposerPhase.Preparing:
                 OnPromise(promise);
                 break;
-            case Accepted accepted when _phase == Phase.Accepting && accepted.Ballot == _ballot:
-                OnAccepted(reply.From);
+            case Accepted accepted when _state.Phase == ProposerPhase.Accepting && accepted.Ballot == _state.Ballot:
+                if (_rounds.OnAccepted(reply.From))
+                {
+                    OnChosen();
+                }
+
                 break;
-            case Rejected rejected when _phase is Phase.Preparing or Phase.Accepting:
+            case Rejected rejected when _state.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting:
                 OnRejected(rejected);
                 break;
-            case Installed when _phase == Phase.Installing:
-                OnInstalled(reply.From);
+            case Installed when _state.Phase == ProposerPhase.Installing:
+                if (_opening.OnInstalled(reply.From) is { } opening)
+                {
+                    OnOpened(opening);
+                }
+
                 break;
-            case Installed when _phase == Phase.Preparing && _votes.Missing.Contains(reply.From):
-                SendPrepare([reply.From]);
+            case Installed when _state.Phase == ProposerPhase.Preparing && _state.Votes.Missing.Contains(reply.From):
+                _preparation.Send([reply.From]);
                 break;
-            case Installed when _phase == Phase.Accepting && _votes.Missing.Contains(reply.From):
-                SendAccept([reply.From]);
+            case Installed when _state.Phase == ProposerPhase.Accepting && _state.Votes.Missing.Contains(reply.From):
+                _rounds.Send([reply.From]);
                 break;
         }
     }
 
     public void OnTick(long now)
     {
-        _now = now;
-        Expire();
-        if (now >= _stageDeadline)
+        _state.Now = now;
+        _queue.Expire(now);
+        if (now >= _change.StageDeadline)
         {
-            EndReconfiguration(succeeded: false);
+            _change.End(succeeded: false);
         }
 
-        if (now >= _stageResendAt)
+        if (now >= _change.StageResendAt)
         {
-            SendStage();
+            _change.Stage(MayStage);
         }
 
-        if (now >= _resendAt)
+        if (now >= _state.ResendAt)
         {
             Resend();
         }
 
-        maintenance?.OnTick(now);
+        _maintenance?.OnTick(now);
         Advance();
     }
 
     private void Advance()
     {
-        if (_phase == Phase.Idle && HasPendingWork && _now >= _notBefore)
+        if (_state.Phase == ProposerPhase.Idle && HasPendingWork && _state.Now >= _rivals.NotBefore)
         {
             BeginPrepare();
         }
 
-        if (_phase == Phase.Leading)
+        if (_state.Phase == ProposerPhase.Leading)
         {
-            BeginRound();
+            _rounds.Begin();
         }
     }
 
     private void BeginPrepare()
     {
-        Enter(Phase.Preparing);
-        _ballot = new Ballot(++_highestRound, self);
-        _promises.Clear();
         _unreachable.Clear();
-        _votes.Begin(_configuration!, _storesNeeded);
-        SendPrepare(_votes.Missing);
-    }
-
-    private void SendPrepare(IEnumerable<AcceptorId> acceptors)
-    {
-        foreach (var acceptor in acceptors)
-        {
-            Send(acceptor, new Prepare(_ballot, _value?.Position ?? Position.None));
-        }
-
-        _resendAt = _now + timing.ResendInterval.Ticks;
+        _preparation.Begin(_rivals.TakeBallot(), _change.StoresNeeded);
     }
 
     private void OnPromise(Promise promise)
     {
-        if (promise.Ballot != _ballot || !_configuration!.Contains(promise.From))
+        if (_preparation.OnPromise(promise) is not var (highest, note))
         {
             return;
         }
 
-        if (promise.Delta.ApplyTo(_value) is not { } value)
-        {
-            Send(promise.From, new Prepare(_ballot, Position.None)); // requests the whole value
-            return;
-        }
-
-        _promises[promise.From] = (promise.Accepted, value, promise.Note);
-        _votes.Agree(promise.From);
-        if (!_votes.IsWon)
-        {
-            return;
-        }
-
-        // Only the value with the highest ballot can have been chosen already, so all further changes must build on it.
-        var highest = Ballot.None;
-        foreach (var (acceptor, (accepted, held, _)) in _promises)
-        {
-            _held[acceptor] = held.Position;
-            if (accepted >= highest)
-            {
-                (highest, _value) = (accepted, held);
-            }
-        }
-
-        _leader = self;
-        _sessions.Begin(_now);
+        _rivals.OnElected();
+        _rounds.OnPrepared(_preparation);
 
         // Restart the maintenance timers, unless this proposer opened the epoch itself and no round has run in it since.
-        if (maintenance is not null && (highest != Ballot.None || _register != _openedEpoch))
+        if (_maintenance is not null && (highest != Ballot.None || _state.Register != _opening.Opened))
         {
-            maintenance.OnBecameCoordinator(_now, _promises.Values.FirstOrDefault(other => other.Accepted == highest && other.Note is not null).Note);
-            foreach (var submission in _waiting)
+            _maintenance.OnBecameCoordinator(_state.Now, note);
+            foreach (var submission in _queue.Waiting)
             {
-                maintenance.OnChangeReceived(_now, submission.Change);
+                _maintenance.OnChangeReceived(_state.Now, submission.Change);
             }
         }
 
-        _phase = Phase.Leading;
-        _resendAt = long.MaxValue;
-        BeginRound();
+        _rounds.Begin();
+    }
+
+    private void OnChosen()
+    {
+        if (_state.Value!.NextConfiguration is not null)
+        {
+            _opening.Begin();
+        }
+        else
+        {
+            Advance();
+        }
+    }
+
+    private void OnOpened(RegisterValue opening)
+    {
+        _change.End(succeeded: opening.Configuration.Equals(Configuration.Of(opening.Configuration.Epoch, NextVoters)) ? true : null);
+        _state.StopProposing();
+        Follow(_state.Now, _opening.Opened, opening.Configuration, opening);
+        if (_state.Phase == ProposerPhase.Idle)
+        {
+            BeginPrepare(); // stay the coordinator in the new epoch
+        }
+    }
+
+    private void OnRejected(Rejected rejected)
+    {
+        if (rejected.Ballot != _state.Ballot || rejected.Promised <= _state.Ballot)
+        {
+            return;
+        }
+
+        _rivals.OnOutbid(rejected.Promised);
+        _state.Votes.Refuse(rejected.From);
+        HandleRejection();
+    }
+
+    /// <summary>
+    /// Decides how to react when an acceptor has rejected the ballot. In phase 1, the proposer outbids an unreachable rival at once, because yielding would
+    /// leave no coordinator. Otherwise it yields if its ballot cannot win a majority, or if all acceptors that have not answered are unreachable.
+    /// </summary>
+    private void HandleRejection()
+    {
+        if (!_state.Votes.HasRejections)
+        {
+            return;
+        }
+
+        if (_state.Phase == ProposerPhase.Preparing && _unreachable.Contains(_rivals.Rival.Id))
+        {
+            BeginPrepare();
+        }
+        else if (_state.Votes.IsLost || _state.Votes.Missing.All(acceptor => _unreachable.Contains(acceptor.Node)))
+        {
+            StepDown();
+        }
+    }
+
+    /// <summary>Steps down in favour of the proposer with the higher ballot.</summary>
+    private void StepDown()
+    {
+        _rivals.Yield(_state.Now);
+        _state.StopProposing();
+        _queue.RedirectClients(_rivals.Leader);
+        _change.End(succeeded: null);
+    }
+
+    /// <summary>
+    /// Handles a reply that says this epoch is over. An epoch that is over stays over, so even a late reply counts, if it comes from a voter of this epoch or
+    /// the next. The bootstrap is the exception: only a reply to the latest request counts, because the slots of a bootstrap list do not identify stores.
+    /// </summary>
+    private void OnMoved(Moved moved)
+    {
+        var isTrusted = _state.Register.Epoch == 0
+            ? moved.Tag == _state.Tag
+            : moved.Register.Id == _state.Register.Id
+                && (_state.Configuration!.HasVoterOn(moved.From.Node)
+                    || _change.NextVoters.Any(voter => voter.Node == moved.From.Node)
+                    || (_state.Phase == ProposerPhase.Installing && _state.Value!.NextConfiguration!.HasVoterOn(moved.From.Node)));
+        if (isTrusted)
+        {
+            Follow(_state.Now, moved.Register, moved.Configuration, null);
+        }
     }
 
     private void Resend()
     {
-        switch (_phase)
+        switch (_state.Phase)
         {
-            case Phase.Preparing when !HasPendingWork:
-            case Phase.Accepting when _waiting.Count + _round.Count == 0 && !IsReconfiguring && maintenance is null:
-                StopProposing(); // nothing is pending; the next change prepares again, and completes any unfinished round
+            case ProposerPhase.Preparing when !HasPendingWork:
+            case ProposerPhase.Accepting when _queue.Count == 0 && !IsReconfiguring && _maintenance is null:
+                _state.StopProposing(); // nothing is pending; the next change prepares again, and completes any unfinished round
                 break;
-            case Phase.Preparing or Phase.Accepting when _votes.HasRejections:
+            case ProposerPhase.Preparing or ProposerPhase.Accepting when _state.Votes.HasRejections:
                 StepDown(); // the other acceptors may be down, so only a higher ballot helps
                 break;
-            case Phase.Preparing when _promises.Count == 0 && _earlierEpoch is not null:
-                ReturnToSealedEpoch();
+            case ProposerPhase.Preparing when _opening.TryReturnToSealedEpoch():
+                _rounds.OnEpochChanged();
+                BeginPrepare();
                 break;
-            case Phase.Preparing:
-                SendPrepare(_votes.Missing);
+            case ProposerPhase.Preparing:
+                _preparation.Send(_state.Votes.Missing);
                 break;
-            case Phase.Accepting:
-                SendAccept(_votes.Missing);
-                _resendAt = _now + timing.ResendInterval.Ticks;
+            case ProposerPhase.Accepting:
+                _rounds.Send(_state.Votes.Missing);
+                _state.ScheduleResend();
                 break;
-            case Phase.Installing:
-                SendInstall(_votes.Missing);
+            case ProposerPhase.Installing:
+                _opening.Send(_state.Votes.Missing);
                 break;
-            case Phase.Leading when !_newLineage.IsNone && !IsSealDue:
-                StageFirstVoters();
+            case ProposerPhase.Leading when !_change.NewLineage.IsNone && !_change.IsSealDue:
+                _change.StageFirstVoters();
                 break;
             default:
-                _resendAt = long.MaxValue;
+                _state.ResendAt = long.MaxValue;
                 break;
         }
     }
 
-    /// <summary>Stops proposing. A running round may still be decided.</summary>
-    private void StopProposing()
-    {
-        Enter(Phase.Idle);
-        _resendAt = long.MaxValue;
-    }
-
-    /// <summary>Starts a phase. Replies to requests of earlier phases are ignored from then on.</summary>
-    private void Enter(Phase phase)
-    {
-        _phase = phase;
-        _tag = ++_lastTag;
-    }
-
-    private void Complete(long ticket, Verdict verdict) => outbox.Outcomes.Add(new ProposalOutcome(ticket, verdict));
-
-    private void Send(AcceptorId to, AcceptorRequest request)
-    {
-        Responses.OnRequest(to, _now);
-        outbox.Requests.Add(request with { Register = _register, To = to, Tag = _tag });
-    }
+    private void Complete(long ticket, Verdict verdict) => _outbox.Outcomes.Add(new ProposalOutcome(ticket, verdict));
 }

@@ -27,6 +27,7 @@ internal static class EngineState
         || (type.Namespace == "System.Collections.Generic" && type is { IsGenericType: true, IsClass: true } && typeof(ICollection).IsAssignableFrom(type))
         || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(HashSet<>)) || type == typeof(LinkedListNode<Submission>)
         || type == typeof(Acceptor) || type == typeof(Proposer) || type == typeof(History) || type == typeof(Votes) || type == typeof(SessionExpiry)
+        || ProposerFields.Parts.Contains(type)
         || type == typeof(ProposerOutbox) || type == typeof(SeededRandom) || type == typeof(Submission)
         || typeof(AcceptorPort).IsAssignableFrom(type) || typeof(ExploredPart).IsAssignableFrom(type);
 
@@ -117,7 +118,7 @@ internal static class EngineState
             return;
         }
 
-        foreach (var field in FieldsOf(type))
+        foreach (var field in FieldsOf(type).Where(static field => !ProposerFields.IsLink(field)))
         {
             Add(hash, field.GetValue(item));
         }

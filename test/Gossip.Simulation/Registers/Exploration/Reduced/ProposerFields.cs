@@ -6,36 +6,44 @@ namespace Gossip.Simulation.Registers;
 /// <summary>Reads the private fields of a proposer.</summary>
 internal static class ProposerFields
 {
-    private static readonly FieldInfo PhaseField = StateKey.FieldOf(typeof(Proposer), "_phase");
-    private static readonly FieldInfo TagField = StateKey.FieldOf(typeof(Proposer), "_tag");
-    private static readonly FieldInfo StageTagField = StateKey.FieldOf(typeof(Proposer), "_stageTag");
-    private static readonly FieldInfo BallotField = StateKey.FieldOf(typeof(Proposer), "_ballot");
-    private static readonly FieldInfo ProposedField = StateKey.FieldOf(typeof(Proposer), "_proposed");
-    private static readonly FieldInfo ValueField = StateKey.FieldOf(typeof(Proposer), "_value");
+    /// <summary>The types that a proposer consists of.</summary>
+    public static readonly HashSet<Type> Parts =
+        [typeof(ProposerState), typeof(ChangeQueue), typeof(Rivals), typeof(VoterChange), typeof(Preparation), typeof(Rounds), typeof(EpochOpening)];
 
-    private static readonly PropertyInfo SealDue = typeof(Proposer).GetProperty("IsSealDue", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingMemberException(nameof(Proposer), "IsSealDue");
-    private static readonly FieldInfo SelfField = StateKey.FieldOf(typeof(Proposer), "<self>P");
-    private static readonly FieldInfo NextBallotField = StateKey.FieldOf(typeof(Proposer), "_nextBallot");
-    private static readonly FieldInfo HighestRoundField = StateKey.FieldOf(typeof(Proposer), "_highestRound");
+    private static readonly FieldInfo StateField = StateKey.FieldOf(typeof(Proposer), "_state");
+    private static readonly FieldInfo ChangeField = StateKey.FieldOf(typeof(Proposer), "_change");
+    private static readonly FieldInfo RivalsField = StateKey.FieldOf(typeof(Proposer), "_rivals");
+    private static readonly FieldInfo RoundsField = StateKey.FieldOf(typeof(Proposer), "_rounds");
+    private static readonly FieldInfo SelfField = StateKey.FieldOf(typeof(Rivals), "<self>P");
+    private static readonly FieldInfo HighestRoundField = StateKey.FieldOf(typeof(Rivals), "_highestRound");
+    private static readonly FieldInfo ProposedField = StateKey.FieldOf(typeof(Rounds), "_proposed");
+    private static readonly FieldInfo NextBallotField = StateKey.FieldOf(typeof(Rounds), "_nextBallot");
 
-    public static NodeInstance Self(Proposer proposer) => (NodeInstance)SelfField.GetValue(proposer)!;
+    public static NodeInstance Self(Proposer proposer) => (NodeInstance)SelfField.GetValue(RivalsField.GetValue(proposer))!;
 
-    public static Ballot NextBallot(Proposer proposer) => (Ballot)NextBallotField.GetValue(proposer)!;
+    public static Ballot NextBallot(Proposer proposer) => (Ballot)NextBallotField.GetValue(RoundsField.GetValue(proposer))!;
 
     /// <summary>Gets the lowest ballot that the proposer can still choose.</summary>
-    public static Ballot FirstFutureBallot(Proposer proposer) => new((ulong)HighestRoundField.GetValue(proposer)! + 1, Self(proposer));
+    public static Ballot FirstFutureBallot(Proposer proposer) => new((ulong)HighestRoundField.GetValue(RivalsField.GetValue(proposer))! + 1, Self(proposer));
 
-    public static string Phase(Proposer proposer) => PhaseField.GetValue(proposer)!.ToString()!;
+    public static string Phase(Proposer proposer) => State(proposer).Phase.ToString();
 
-    public static bool IsSealDue(Proposer proposer) => (bool)SealDue.GetValue(proposer)!;
+    public static bool IsSealDue(Proposer proposer) => Change(proposer).IsSealDue;
 
-    public static ulong Tag(Proposer proposer) => (ulong)TagField.GetValue(proposer)!;
+    public static ulong Tag(Proposer proposer) => State(proposer).Tag;
 
-    public static ulong StageTag(Proposer proposer) => (ulong)StageTagField.GetValue(proposer)!;
+    public static ulong StageTag(Proposer proposer) => Change(proposer).StageTag;
 
-    public static Ballot Ballot(Proposer proposer) => (Ballot)BallotField.GetValue(proposer)!;
+    public static Ballot Ballot(Proposer proposer) => State(proposer).Ballot;
 
-    public static RegisterValue? Proposed(Proposer proposer) => (RegisterValue?)ProposedField.GetValue(proposer);
+    public static RegisterValue? Proposed(Proposer proposer) => (RegisterValue?)ProposedField.GetValue(RoundsField.GetValue(proposer));
 
-    public static RegisterValue? Value(Proposer proposer) => (RegisterValue?)ValueField.GetValue(proposer);
+    public static RegisterValue? Value(Proposer proposer) => State(proposer).Value;
+
+    /// <summary>Whether a field of a part only refers to another part, which the proposer holds too.</summary>
+    public static bool IsLink(FieldInfo field) => Parts.Contains(field.DeclaringType!) && Parts.Contains(field.FieldType);
+
+    private static ProposerState State(Proposer proposer) => (ProposerState)StateField.GetValue(proposer)!;
+
+    private static VoterChange Change(Proposer proposer) => (VoterChange)ChangeField.GetValue(proposer)!;
 }

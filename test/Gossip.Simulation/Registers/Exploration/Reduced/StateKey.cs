@@ -22,28 +22,30 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
 
     /// <summary>
     /// The phases in which a proposer reads a field before it writes the field again. In other phases the field does not distinguish states. Fields
-    /// that are not listed always count. <c>_promises</c> and <c>_votes</c> are cleared when their phase starts. <c>_proposed</c> and
+    /// that are not listed always count. <c>_promises</c> and <c>Votes</c> are cleared when their phase starts. <c>_proposed</c> and
     /// <c>_nextBallot</c> are set when a round starts. An idle proposer, and one that opens an epoch, takes a new ballot before it sends. The
-    /// promises determine <c>_value</c>. Before that, it only influences how acceptors encode their replies.
+    /// promises determine <c>Value</c>. Before that, it only influences how acceptors encode their replies.
     /// </summary>
-    private static readonly Dictionary<string, string[]> LivePhases = new()
+    private static readonly Dictionary<FieldInfo, string[]> LivePhases = new()
     {
-        ["_promises"] = ["Preparing"],
-        ["_votes"] = ["Preparing", "Accepting", "Installing"],
-        ["_proposed"] = ["Accepting"],
-        ["_nextBallot"] = ["Accepting"],
-        ["_ballot"] = ["Preparing", "Leading", "Accepting"],
-        ["_value"] = ["Leading", "Accepting", "Installing"],
+        [Field<Preparation>("_promises")] = ["Preparing"],
+        [Field<ProposerState>("Votes")] = ["Preparing", "Accepting", "Installing"],
+        [Field<Rounds>("_proposed")] = ["Accepting"],
+        [Field<Rounds>("_nextBallot")] = ["Accepting"],
+        [Field<ProposerState>("Ballot")] = ["Preparing", "Leading", "Accepting"],
+        [Field<ProposerState>("Value")] = ["Leading", "Accepting", "Installing"],
     };
 
     /// <summary>
-    /// Fields of a proposer that influence no message and no answer in an exploration. Tags are only compared, and <see cref="Belonging"/> replaces
-    /// them. The known coordinator matters only to clients that do not insist. Sessions and pauses end after times that do not pass here.
+    /// Fields of a proposer that influence no message and no answer in an exploration. The known coordinator matters only to clients that do not insist.
+    /// Sessions and pauses end after times that do not pass here.
     /// </summary>
-    private static readonly HashSet<string> DeadInProposers =
-        ExistingFields("_tag", "_lastTag", "_stageTag", "_now", "_leader", "_rival", "_leaderSeenAt", "_notBefore", "_backoff", "_sessions");
+    private static readonly HashSet<FieldInfo> DeadInProposers = [.. Existing<Rounds>("_sessions"), .. Existing<Rivals>("Leader", "Rival", "LeaderSeenAt", "NotBefore", "_backoff")];
 
-    private static readonly HashSet<string> Clocks = ExistingFields("_resendAt", "_stageDeadline");
+    /// <summary>Tags are only compared, and <see cref="Belonging"/> replaces them.</summary>
+    private static readonly HashSet<FieldInfo> Tags = [.. Existing<ProposerState>("Tag", "_lastTag", "Now"), .. Existing<VoterChange>("StageTag")];
+
+    private static readonly HashSet<FieldInfo> Clocks = [.. Existing<ProposerState>("ResendAt"), .. Existing<VoterChange>("StageDeadline")];
 
     public required bool HasTimeouts { get; init; }
 
@@ -77,7 +79,9 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
 
     public static FieldInfo FieldOf(Type type, string name) => Array.Find(FieldsOf(type), field => field.Name == name) ?? throw new MissingFieldException(type.Name, name);
 
-    private static HashSet<string> ExistingFields(params string[] names) => [.. names.Select(name => FieldOf(typeof(Proposer), name).Name)];
+    private static FieldInfo Field<T>(string name) => FieldOf(typeof(T), name[0] == '_' ? name : $"<{name}>k__BackingField");
+
+    private static IEnumerable<FieldInfo> Existing<T>(params string[] names) => names.Select(Field<T>);
 
     private static void Word(ArrayBufferWriter<byte> to, ulong word)
     {
@@ -91,7 +95,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
         to.Write(bytes);
     }
 
-    private bool Counts(FieldInfo field, object owner)
+    private bool Counts(FieldInfo field, object owner, Proposer? proposer)
     {
         if (owner is Acceptor)
         {
@@ -101,7 +105,12 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
                 && !(field.Name == "<PromisedBallot>k__BackingField" && IgnoresPromises);
         }
 
-        if (owner is not Proposer proposer)
+        if (ProposerFields.IsLink(field) || Tags.Contains(field) || (reductions.HasFlag(Reductions.DeadFields) && (DeadInProposers.Contains(field) || (!HasTimeouts && Clocks.Contains(field)))))
+        {
+            return false;
+        }
+
+        if (proposer is null || !ProposerFields.Parts.Contains(owner.GetType()))
         {
             return true;
         }
@@ -116,21 +125,14 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
             return false;
         }
 
-        if (field.Name is "_tag" or "_lastTag" or "_stageTag" or "_now")
-        {
-            return false; // Belonging replaces the tags of messages
-        }
-
         // A proposer reads the last chosen value to inform acceptors of an epoch, or to start a reconfiguration. In the first epoch all acceptors are informed, and only the first proposer starts a reconfiguration.
         return !reductions.HasFlag(Reductions.DeadFields)
-            || (field.Name == "_value" && !reductions.HasFlag(Reductions.Encodings))
-            || (!(field.Name == "_chosen" && proposer.Register.Epoch == 1 && !(HasEpochs && ProposerFields.Self(proposer).Id.LowBits == 1))
-                && !DeadInProposers.Contains(field.Name)
-                && (HasTimeouts || !Clocks.Contains(field.Name))
-                && (!LivePhases.TryGetValue(field.Name, out var phases) || phases.Contains(ProposerFields.Phase(proposer))));
+            || (field.Name == "<Value>k__BackingField" && !reductions.HasFlag(Reductions.Encodings))
+            || (!(field.Name == "<Chosen>k__BackingField" && proposer.Register.Epoch == 1 && !(HasEpochs && ProposerFields.Self(proposer).Id.LowBits == 1))
+                && (!LivePhases.TryGetValue(field, out var phases) || phases.Contains(ProposerFields.Phase(proposer))));
     }
 
-    private void Write(ArrayBufferWriter<byte> to, object? item, int[] renaming)
+    private void Write(ArrayBufferWriter<byte> to, object? item, int[] renaming, Proposer? proposer = null)
     {
         switch (item)
         {
@@ -191,9 +193,9 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
 
         foreach (var field in FieldsOf(type))
         {
-            if (Counts(field, item))
+            if (Counts(field, item, proposer))
             {
-                Write(to, field.GetValue(item), renaming);
+                Write(to, field.GetValue(item), renaming, item as Proposer);
             }
         }
     }

@@ -1,0 +1,67 @@
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>The state that the parts of an <see cref="AgreementEngine"/> share: the node's three roles, its register, and the other members.</summary>
+internal sealed record AgreementContext(
+    AgreementSetup Setup, AgreementOutbox Outbox, Acceptor Acceptor, Proposer Proposer, RegisterClient Client, SeededRandom Random)
+{
+    public Dictionary<NodeId, AgreementPeer> Peers { get; } = [];
+
+    public VoterSelection Selection { get; } = new(Setup);
+
+    /// <summary>The bootstrap of the first register.</summary>
+    public Bootstrap Bootstrap { get; } = new(Setup, Setup.BootstrapTiming);
+
+    /// <summary>The time of the engine's next periodic check.</summary>
+    public long NextCheck { get; set; }
+
+    /// <summary>The identity of the register that this node uses. None until the node knows a register. Only <see cref="EpochFollower"/> sets it.</summary>
+    public Lineage Lineage { get; set; }
+
+    /// <summary>The current voters. Null until the node knows a register.</summary>
+    public Configuration? Configuration => Client.Configuration;
+
+    /// <summary>The latest value that this node knows to be chosen (accepted by a majority).</summary>
+    public RegisterValue? Known => Later(Client.Known, Proposer.Chosen);
+
+    public bool IsLeading => Proposer.IsLeading && Proposer.Register.Epoch > 0;
+
+    public bool IsVoter => Configuration?.Contains(Setup.Acceptor) == true;
+
+    public bool HasStoreFailed => Selection.HasStoreFailed;
+
+    /// <summary>Whether this node should keep a copy of the register, because another node is its only voter.</summary>
+    public bool IsStandby => Setup.OffersVote && Client.Register.Epoch > 0 && Configuration is { Acceptors: [var voter] } && voter.Node != Setup.Self.Id;
+
+    /// <summary>Whether this node's store votes for a successor of the node's register.</summary>
+    public bool VotesForSuccessor =>
+        Acceptor.Value?.Configuration.Epoch == 0 && !Lineage.IsNone && Acceptor.Register.Id == SuccessorListId(Lineage.Incarnation);
+
+    /// <summary>
+    /// Whether this node's store has stopped voting in the node's register, because it votes to create a successor, or already belongs to one.
+    /// </summary>
+    public bool HasLeftRegister => VotesForSuccessor || (!Lineage.IsNone && Acceptor.Value is { } held
+        && (held.Configuration.Epoch == 0 ? Acceptor.PreviousValue?.Lineage.Incarnation == Lineage.Incarnation : held.Lineage.Succeeds(Lineage)));
+
+    /// <summary>Whether a majority of the voters is present and serves this node's register.</summary>
+    public bool IsQuorate =>
+        Configuration is { } configuration && !Lineage.IsNone
+            && QuorumLoss.IsQuorate(configuration, Lineage, HasStoreFailed || HasLeftRegister ? default : Setup.Acceptor, Peers);
+
+    public bool IsPresent(NodeId node) => node == Setup.Self.Id || Peers.GetValueOrDefault(node) is { IsPresent: true };
+
+    public Guid SuccessorListId(Guid parent) => Bootstrap.ListOf(Setup, parent)?.Id ?? Guid.Empty;
+
+    public void CheckBy(long time) => NextCheck = Math.Min(NextCheck, time);
+
+    public void Report(AgreementEventKind kind, string text) => Outbox.Events.Add(new AgreementEvent(kind, text));
+
+    /// <summary>Writes a record of the acceptor that no request has caused.</summary>
+    public void Store(AcceptorRecord? record) => Outbox.Replies.Add(new GatedReply(default, null, record, record is null ? null : Acceptor.CreateCheckpoint()));
+
+    private static RegisterValue? Later(RegisterValue? one, RegisterValue? other) =>
+        one is null || (other is not null && (other.Lineage.Ordinal, other.Position.Revision).CompareTo((one.Lineage.Ordinal, one.Position.Revision)) > 0)
+            ? other
+            : one;
+}

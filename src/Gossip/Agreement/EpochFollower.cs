@@ -1,0 +1,229 @@
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Follows the register from epoch to epoch, and decides when the node switches to another register. An epoch is the period in which one list of voters
+/// applies. To follow an epoch is to make it the one that this node's proposer and client use. Pure (no I/O or clocks).
+/// </summary>
+/// <param name="context">The engine's shared state.</param>
+/// <param name="upkeep">The upkeep of the voters, which starts anew in each epoch.</param>
+/// <param name="switching">Called before the node switches to another register.</param>
+internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep, Action switching)
+{
+    private readonly HashSet<Guid> _reportedRivals = [];
+    private RegisterId _followedEpoch;
+    private Configuration? _recordedConfiguration;
+
+    /// <summary>
+    /// Joins the register that <see cref="AgreementSetup.Origin"/> names, unless the store already knows a register. If this node is one of the first voters,
+    /// it installs the initial value, which is the same on all of them.
+    /// </summary>
+    public void JoinOrigin(long now, AcceptorHandler handle)
+    {
+        if (context.Setup.Origin is not { } origin || !context.Lineage.IsNone)
+        {
+            return;
+        }
+
+        if (origin.HasInitialVoters && origin.Configuration.Contains(context.Setup.Acceptor))
+        {
+            var first = origin.CreateInitialValue(context.Setup.Format.Empty);
+            context.Store(handle(new Install(Ballot.None, first) { Register = first.GetRegisterId(default), To = context.Setup.Acceptor }, out _));
+            FollowAcceptor(now);
+        }
+
+        Follow(now, origin.Lineage, origin.Configuration, source: null);
+    }
+
+    /// <summary>Follows the epoch that this node's own acceptor has recorded.</summary>
+    public void FollowAcceptor(long now)
+    {
+        if (context.Acceptor.FollowedRegister is { } followed)
+        {
+            Follow(now, followed.Lineage, followed.Configuration, source: null); // this node uses that register without voting in it
+        }
+        else if (context.Acceptor.PreviousValue is { } before)
+        {
+            Follow(now, before.Lineage, before.Configuration, source: null); // the store votes for a successor that does not exist yet
+        }
+
+        if (context.Acceptor.Value is not { } value)
+        {
+            return;
+        }
+
+        if (value.Configuration.Epoch > 0)
+        {
+            Follow(now, value.Lineage, value.Configuration, source: null);
+        }
+        else if (context.Lineage.IsNone || context.HasLeftRegister)
+        {
+            context.Proposer.Follow(now, context.Acceptor.Register, value.Configuration, null);
+        }
+    }
+
+    /// <summary>Follows an epoch, if it is a later epoch of this node's register, or belongs to a register that this node may switch to.</summary>
+    public void Follow(long now, Lineage lineage, Configuration configuration, AgreementPeer? source)
+    {
+        if (lineage.IsNone)
+        {
+            return;
+        }
+
+        var isFirst = context.Lineage.IsNone;
+        var isOtherRegister = !isFirst && lineage.Incarnation != context.Lineage.Incarnation;
+        if (isOtherRegister && !TryPrepareSwitch(lineage, configuration, source))
+        {
+            return;
+        }
+
+        if (!isFirst && !isOtherRegister && configuration.Epoch <= context.Client.Register.Epoch)
+        {
+            return;
+        }
+
+        if (isOtherRegister && context.Acceptor.Leave(lineage, configuration) is { } record)
+        {
+            context.Store(record);
+        }
+
+        context.Lineage = lineage;
+        OnEpochChanged(now, new RegisterId(lineage.Incarnation, configuration.Epoch), configuration);
+        if (isFirst || isOtherRegister)
+        {
+            context.Report(AgreementEventKind.Joined, lineage.ToString());
+        }
+    }
+
+    /// <summary>
+    /// Handles a voter that lost its store before the first epoch of a new register opened. The register already exists and no second one may be created, so
+    /// this node follows it anyway. If the register has lost its majority, a successor then replaces it.
+    /// </summary>
+    public void FollowLostRegister(long now, AcceptorId lost)
+    {
+        if (context.Lineage.IsNone && context.Proposer.OpeningValue is { } opening && opening.Configuration.Contains(lost))
+        {
+            Follow(now, opening.Lineage, opening.Configuration, source: null);
+        }
+    }
+
+    /// <summary>Makes this node's store a voter of a bootstrap list. Returns false if the acceptor refuses.</summary>
+    public bool TryBind(long now, BootstrapList list, AcceptorId voter, Lineage lost)
+    {
+        if (context.Acceptor.Bind(list.Id, voter, RegisterValue.CreateInitial(list.Configuration, context.Setup.Format.Empty), lost) is not { } record)
+        {
+            return false;
+        }
+
+        context.Store(record);
+        FollowAcceptor(now);
+        context.NextCheck = now;
+        return true;
+    }
+
+    /// <summary>
+    /// Records the register in the store, even if this node does not vote. Gossip forgets the register when all members restart, but a durable store keeps
+    /// it.
+    /// </summary>
+    public void RecordRegister()
+    {
+        if (context.Setup.IsDurable && !context.Lineage.IsNone && !ReferenceEquals(_recordedConfiguration, context.Configuration))
+        {
+            _recordedConfiguration = context.Configuration;
+            if (context.Acceptor.Join(context.Lineage, context.Configuration!) is { } record)
+            {
+                context.Store(record);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Brings the proposer and the client to the same epoch, because either may learn of a later one first. The exception is a proposer that has returned to
+    /// a sealed (finished) epoch in order to open the next one again: it stays in the sealed epoch.
+    /// </summary>
+    public void Synchronize(long now)
+    {
+        if (context.Known is { } known && known.Lineage.Incarnation == context.Lineage.Incarnation)
+        {
+            context.Lineage = known.Lineage; // a configuration alone does not name the predecessor
+        }
+        else if (context.Known is { Configuration.Epoch: > 0 } next && next.Lineage.Parent == context.Lineage.Incarnation && !context.Lineage.IsNone)
+        {
+            Follow(now, next.Lineage, next.Configuration, source: null); // this node created the successor
+        }
+
+        if (context.Proposer.Configuration is { } proposerConfiguration && IsLater(context.Proposer.Register))
+        {
+            OnEpochChanged(now, context.Proposer.Register, proposerConfiguration);
+        }
+        else if (context.Client.Configuration is { } clientConfiguration && IsLater(context.Client.Register))
+        {
+            OnEpochChanged(now, context.Client.Register, clientConfiguration);
+        }
+
+        if (context.Lineage.IsNone && _followedEpoch.Epoch > 0)
+        {
+            context.Lineage = new Lineage(_followedEpoch.Id, Guid.Empty, 0);
+            context.Report(AgreementEventKind.Joined, context.Lineage.ToString());
+        }
+    }
+
+    /// <summary>
+    /// Whether this node accepts an install request. A peer cannot make this node leave a register that has a majority, or return to a register that it left
+    /// to vote for a successor.
+    /// </summary>
+    public bool MayInstall(RegisterValue value, NodeId from) =>
+        MayStage(value.Lineage) || (value.Lineage.Incarnation != context.Lineage.Incarnation
+            && TryPrepareSwitch(value.Lineage, value.Configuration, context.Peers.GetValueOrDefault(from)));
+
+    /// <summary>Whether this node would vote in a register.</summary>
+    public bool MayStage(Lineage lineage) => lineage.Incarnation == context.Lineage.Incarnation ? !context.VotesForSuccessor : WouldFollow(lineage);
+
+    private void OnEpochChanged(long now, RegisterId register, Configuration configuration)
+    {
+        _followedEpoch = register;
+        context.Proposer.Follow(now, register, configuration, null);
+        context.Client.Follow(now, register, configuration);
+        upkeep.OnEpochChanged();
+        context.Report(AgreementEventKind.EpochChanged, configuration.ToString());
+    }
+
+    private bool IsLater(RegisterId register) =>
+        register.Epoch > _followedEpoch.Epoch && (_followedEpoch.Id == Guid.Empty || register.Id == _followedEpoch.Id);
+
+    /// <summary>
+    /// Decides whether to switch to another register. A node stays with its register while that register has a majority. Otherwise it switches to a
+    /// successor, or to an unrelated register if <see cref="WouldAdopt"/> allows it. Two successors of one register never merge.
+    /// </summary>
+    /// <returns>True if the node should switch. In that case, this method has logged and announced the switch.</returns>
+    private bool TryPrepareSwitch(Lineage lineage, Configuration configuration, AgreementPeer? source)
+    {
+        var succeeds = lineage.Succeeds(context.Lineage);
+        if (WouldFollow(lineage) || WouldAdopt(lineage, configuration))
+        {
+            context.Report(succeeds ? AgreementEventKind.Superseded : AgreementEventKind.Adopted, $"old {context.Lineage}, new {lineage}");
+            switching();
+            return true;
+        }
+
+        var isOlder = lineage.Ordinal < context.Lineage.Ordinal || lineage.Incarnation == context.Lineage.Parent;
+        if (!isOlder && _reportedRivals.Add(lineage.Incarnation))
+        {
+            var isSibling = lineage.Parent == context.Lineage.Parent && lineage.Parent != Guid.Empty;
+            context.Report(
+                succeeds || isSibling ? AgreementEventKind.RivalSuccessor : AgreementEventKind.ForeignCluster,
+                $"{source?.Address.ToString() ?? "this node's store"} has {lineage}, and this node has {context.Lineage}");
+        }
+
+        return false;
+    }
+
+    private bool WouldFollow(Lineage lineage) => lineage.Succeeds(context.Lineage) && !context.IsQuorate;
+
+    /// <summary>
+    /// Whether this node would adopt a register that is not a successor of its own. The other register must have a majority, and this node's register
+    /// must have none. This node must also have no data to lose: it is a client, or it knows its register by gossip only.
+    /// </summary>
+    private bool WouldAdopt(Lineage lineage, Configuration configuration) =>
+        (context.Setup.IsClient || (context.Known is null && context.Acceptor is { Value: null, PreviousValue: null })) && !context.IsQuorate
+            && QuorumLoss.IsQuorate(configuration, lineage, self: default, context.Peers);
+}

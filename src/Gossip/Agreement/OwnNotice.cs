@@ -1,0 +1,47 @@
+namespace Gossip.Agreement;
+
+/// <summary>Keeps the notice that this node announces by gossip. Pure (no I/O or clocks).</summary>
+internal sealed class OwnNotice(AgreementContext context, Succession succession, StoreObserver storeObserver)
+{
+    private AgreementNotice? _notice;
+
+    /// <summary>The notice. The same instance is returned until its content changes.</summary>
+    public AgreementNotice Current
+    {
+        get
+        {
+            var configuration = context.IsVoter || succession.Loss.IsSuspected ? context.Configuration : null;
+            var bootstrapList = succession.ActiveBootstrap.OwnIndex >= 0 ? succession.ActiveBootstrap.List!.Id : Guid.Empty;
+            var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !succession.Loss.IsFinal);
+            var hasFailed = !offersVote && !context.Selection.HasWithdrawn;
+            var lostStoreEpoch = HasLostVoterStore ? context.Configuration!.Epoch : 0;
+            var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
+                && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
+                && reported.HasFailed == hasFailed && reported.StoreObservations == storeObserver.Observations;
+            return isUnchanged ? _notice! : _notice = new AgreementNotice
+            {
+                Store = context.Setup.Acceptor.Store,
+                IsDurable = context.Setup.IsDurable,
+                OffersVote = offersVote,
+                HasFailed = hasFailed,
+                IsObserver = !context.Setup.OffersVote,
+                Zone = context.Setup.Zone,
+                BootstrapList = bootstrapList,
+                InferredBootstrapList = context.Bootstrap.InferredId,
+                BootstrapIndex = succession.ActiveBootstrap.OwnIndex,
+                Expect = context.Setup.Bootstrap.Expected,
+                ExpectOf = context.Setup.Bootstrap.MaxNodes,
+                Lineage = context.Lineage,
+                Configuration = configuration,
+                LostStoreEpoch = lostStoreEpoch,
+                OpenCount = context.Setup.OpenCount,
+                Generation = context.Setup.Self.Generation,
+                StoreObservations = storeObserver.Observations,
+            };
+        }
+    }
+
+    /// <summary>Whether the voters include a store that this node had before its current one.</summary>
+    private bool HasLostVoterStore =>
+        context.Configuration?.Acceptors.Any(voter => voter.Node == context.Setup.Acceptor.Node && voter != context.Setup.Acceptor) == true;
+}

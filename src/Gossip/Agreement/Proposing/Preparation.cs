@@ -1,0 +1,55 @@
+namespace Gossip.Agreement;
+
+/// <summary>Phase 1 of Paxos: collects the acceptors' promises for a ballot, and finds the value to build on. Pure (no I/O or clocks).</summary>
+internal sealed class Preparation(ProposerState state)
+{
+    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> _promises = [];
+
+    public IReadOnlyDictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> Promises => _promises;
+
+    public void Begin(Ballot ballot, int needed)
+    {
+        state.Enter(ProposerPhase.Preparing);
+        state.Ballot = ballot;
+        _promises.Clear();
+        state.Votes.Begin(state.Configuration!, needed);
+        Send(state.Votes.Missing);
+    }
+
+    public void Send(IEnumerable<AcceptorId> acceptors)
+    {
+        foreach (var acceptor in acceptors)
+        {
+            state.Send(acceptor, new Prepare(state.Ballot, state.Value?.Position ?? Position.None));
+        }
+
+        state.ScheduleResend();
+    }
+
+    /// <summary>Handles a promise. Once enough acceptors have promised, returns the highest ballot that they have accepted, and its note.</summary>
+    public (Ballot Accepted, RoundNote? Note)? OnPromise(Promise promise)
+    {
+        if (promise.Ballot != state.Ballot || !state.Configuration!.Contains(promise.From))
+        {
+            return null;
+        }
+
+        if (promise.Delta.ApplyTo(state.Value) is not { } value)
+        {
+            state.Send(promise.From, new Prepare(state.Ballot, Position.None)); // requests the whole value
+            return null;
+        }
+
+        _promises[promise.From] = (promise.Accepted, value, promise.Note);
+        state.Votes.Agree(promise.From);
+        if (!state.Votes.IsWon)
+        {
+            return null;
+        }
+
+        // Only the value with the highest ballot can have been chosen already, so all further changes must build on it.
+        var highest = _promises.Values.Max(static other => other.Accepted);
+        state.Value = _promises.Values.Last(other => other.Accepted == highest).Value;
+        return (highest, _promises.Values.FirstOrDefault(other => other.Accepted == highest && other.Note is not null).Note);
+    }
+}

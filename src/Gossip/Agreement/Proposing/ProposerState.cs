@@ -1,0 +1,72 @@
+namespace Gossip.Agreement;
+
+/// <summary>The state that the phases of a <see cref="Proposer"/> share.</summary>
+internal sealed class ProposerState(ProposerTiming timing, ProposerOutbox outbox)
+{
+    private ulong _lastTag;
+
+    /// <summary>The time of the current call to the proposer.</summary>
+    public long Now { get; set; }
+
+    public ProposerPhase Phase { get; set; }
+
+    /// <summary>The tag of the current phase's requests.</summary>
+    public ulong Tag { get; private set; }
+
+    public long ResendAt { get; set; } = long.MaxValue;
+
+    public RegisterId Register { get; set; }
+
+    public Configuration? Configuration { get; set; }
+
+    public Ballot Ballot { get; set; }
+
+    /// <summary>The value that the next round builds on.</summary>
+    public RegisterValue? Value { get; set; }
+
+    /// <summary>The last value that this proposer saw chosen, and the ballot in which it was chosen.</summary>
+    public (RegisterValue Value, Ballot Ballot)? Chosen { get; set; }
+
+    public Votes Votes { get; } = new();
+
+    public AcceptorResponses Responses { get; } = new();
+
+    public ulong TakeTag() => ++_lastTag;
+
+    /// <summary>Starts a phase. Replies to requests of earlier phases are ignored from then on.</summary>
+    public void Enter(ProposerPhase phase) => (Phase, Tag) = (phase, TakeTag());
+
+    /// <summary>Stops proposing. A running round may still be decided.</summary>
+    public void StopProposing()
+    {
+        Enter(ProposerPhase.Idle);
+        ResendAt = long.MaxValue;
+    }
+
+    public void ScheduleResend() => ResendAt = Now + timing.ResendInterval.Ticks;
+
+    /// <summary>Sends a request in the current epoch. Its tag is that of the current phase, unless another is given.</summary>
+    public void Send(AcceptorId to, AcceptorRequest request, ulong? tag = null)
+    {
+        Responses.OnRequest(to, Now);
+        outbox.Requests.Add(request with { Register = Register, To = to, Tag = tag ?? Tag });
+    }
+}
+
+internal enum ProposerPhase
+{
+    /// <summary>The proposer has no promise from a majority.</summary>
+    Idle,
+
+    /// <summary>The proposer is requesting promises (phase 1).</summary>
+    Preparing,
+
+    /// <summary>The proposer is the coordinator, and can start the next round at once.</summary>
+    Leading,
+
+    /// <summary>A round is in progress (phase 2).</summary>
+    Accepting,
+
+    /// <summary>The epoch is sealed (closed to further changes), and the proposer is opening the next one on the new voters.</summary>
+    Installing,
+}

@@ -1,0 +1,48 @@
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>Tracks a proposer's rivals: the other proposers, their ballots, and how long to yield to them. Pure (no I/O or clocks).</summary>
+internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRandom random)
+{
+    private ulong _highestRound;
+    private TimeSpan _backoff = timing.BackoffMin;
+
+    /// <summary>The presumed coordinator: the proposer that this node most recently saw active.</summary>
+    public NodeInstance Leader { get; private set; }
+
+    /// <summary>The time at which this node last learned of a round of another proposer.</summary>
+    public long LeaderSeenAt { get; private set; } = long.MinValue;
+
+    /// <summary>The proposer whose ballot last outbid this one.</summary>
+    public NodeInstance Rival { get; private set; }
+
+    /// <summary>The earliest time at which to request promises again.</summary>
+    public long NotBefore { get; private set; }
+
+    /// <summary>Takes a ballot above all known promises.</summary>
+    public Ballot TakeBallot() => new(++_highestRound, self);
+
+    public bool IsOtherActive(long now) => Leader != self && LeaderSeenAt + timing.LeaderTimeout.Ticks > now;
+
+    public void OnPromiseSeen(long now, Ballot promised)
+    {
+        if (promised.Round > _highestRound)
+        {
+            (_highestRound, Leader, LeaderSeenAt) = (promised.Round, promised.Proposer, now);
+        }
+    }
+
+    public void OnOutbid(Ballot promised) => (_highestRound, Rival) = (Math.Max(_highestRound, promised.Round), promised.Proposer);
+
+    public void OnElected() => Leader = self;
+
+    public void OnChosen() => _backoff = timing.BackoffMin;
+
+    /// <summary>Accepts the rival as the coordinator, and backs off for a random time.</summary>
+    public void Yield(long now)
+    {
+        (Leader, LeaderSeenAt, NotBefore) = (Rival, now, now + random.NextTicks(_backoff.Ticks) + 1);
+        _backoff = TimeSpan.FromTicks(Math.Min(_backoff.Ticks * 2, timing.BackoffMax.Ticks));
+    }
+}

@@ -1,0 +1,132 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Agreement;
+
+/// <summary>
+/// A proposer's plan to move to the next epoch, which takes three steps. Stage: the new acceptors receive the current value. Seal: a round commits a value
+/// that names the next voters and ends the current epoch. Install: the sealed value opens the next epoch on those voters. This class does the first step.
+/// Creating a register is such a change too, from the bootstrap nodes to the first voters. Pure (no I/O or clocks).
+/// </summary>
+internal sealed class VoterChange(ProposerState state, ProposerTiming timing, ProposerOutbox outbox)
+{
+    private readonly HashSet<AcceptorId> _staged = [];
+    private SuccessorContent? _successorContent;
+
+    /// <summary>The voters of the next epoch. Empty when no change is planned.</summary>
+    public ImmutableArray<AcceptorId> NextVoters { get; private set; } = [];
+
+    /// <summary>The identity of the register that the change creates, if any.</summary>
+    public Lineage NewLineage { get; private set; }
+
+    /// <summary>The number of bootstrap nodes that must agree, if more than a majority.</summary>
+    public int StoresNeeded { get; private set; }
+
+    /// <summary>The tag of the requests that stage the value.</summary>
+    public ulong StageTag { get; private set; }
+
+    public long StageDeadline { get; private set; } = long.MaxValue;
+
+    public long StageResendAt { get; private set; } = long.MaxValue;
+
+    /// <summary>The next voters that have not answered yet.</summary>
+    private IEnumerable<AcceptorId> Unstaged => NextVoters.Where(voter => !_staged.Contains(voter));
+
+    public void Begin(ImmutableArray<AcceptorId> voters)
+    {
+        (NextVoters, StageTag, StageDeadline) = (voters, state.TakeTag(), state.Now + timing.StageTimeout.Ticks);
+        _staged.Clear();
+    }
+
+    public void SetNewRegister(Lineage lineage, SuccessorContent? content, int needed) =>
+        (NewLineage, _successorContent, StoresNeeded) = (lineage, content, needed);
+
+    /// <summary>
+    /// Whether the epoch can be sealed: all new acceptors have the value, and a majority of the next voters is present. When the register is being created,
+    /// its value is empty, so only the majority is required.
+    /// </summary>
+    public bool IsSealDue => !NextVoters.IsEmpty
+        && (!NewLineage.IsNone || NextVoters.All(voter => _staged.Contains(voter) || state.Configuration!.Contains(voter)))
+        && NextVoters.Count(_staged.Contains) > NextVoters.Length / 2;
+
+    /// <summary>Handles the answer of a next voter. Returns true if the epoch can be sealed.</summary>
+    public bool OnStaged(AcceptorId from)
+    {
+        if (!NextVoters.Contains(from))
+        {
+            return false;
+        }
+
+        _staged.Add(from);
+        if (IsSealDue)
+        {
+            EndStaging();
+        }
+
+        return IsSealDue;
+    }
+
+    /// <summary>
+    /// Checks that the stores of the first voters exist. They are known only from gossip, and may belong to processes that have ended. A register with such
+    /// voters would be lost at once, so a majority of the stores must answer first.
+    /// </summary>
+    public void StageFirstVoters()
+    {
+        foreach (var voter in Unstaged)
+        {
+            outbox.Requests.Add(new Stage(Ballot.None, state.Value!) { Register = state.Register, To = voter, Tag = StageTag });
+        }
+
+        state.ScheduleResend();
+    }
+
+    /// <summary>Sends or resends the value to the new acceptors that have not answered. A node that just joined may miss the first request.</summary>
+    /// <param name="mayStage">Whether the proposer is the coordinator, and has not begun to seal the epoch. Otherwise this attempt is skipped.</param>
+    public void Stage(bool mayStage)
+    {
+        StageResendAt = state.Now + timing.StageResendInterval.Ticks;
+        if (!mayStage || state.Chosen is not var (value, ballot))
+        {
+            return;
+        }
+
+        foreach (var voter in Unstaged)
+        {
+            // A voter of this epoch already has the value. It is only asked whether it is present.
+            state.Send(voter, state.Configuration!.Contains(voter) ? new Query(value.Position, WantsDelta: false) : new Stage(ballot, value), StageTag);
+        }
+    }
+
+    /// <summary>Copies the content of the lost register, if any, into the first value of its successor. Returns false if the state refuses it.</summary>
+    public bool TryInherit(Evaluation evaluation)
+    {
+        if (_successorContent is not { } content)
+        {
+            return true;
+        }
+
+        evaluation.Inherit(content.Sessions, content.Forgotten);
+        var change = content.CreateChange(NewLineage);
+        return change.Body.IsEmpty || evaluation.Run(change, out _) == ChangeOutcome.Applied;
+    }
+
+    public void Cancel()
+    {
+        NextVoters = [];
+        EndStaging();
+    }
+
+    /// <summary>Ends the change.</summary>
+    /// <param name="succeeded">Whether the change succeeded. Null if another proposer has taken over the decision, which is not a failure.</param>
+    public void End(bool? succeeded)
+    {
+        if (!NextVoters.IsEmpty && succeeded is { } result)
+        {
+            outbox.Reconfigured.Add((NextVoters, result));
+        }
+
+        SetNewRegister(default, null, 0);
+        Cancel();
+    }
+
+    private void EndStaging() => (StageDeadline, StageResendAt) = (long.MaxValue, long.MaxValue);
+}

@@ -1,0 +1,77 @@
+namespace Gossip.Agreement;
+
+/// <summary>Describes this node's latest copy of a register, from which a successor can start. Pure (no I/O or clocks).</summary>
+internal sealed class LocalCopy(AgreementContext context)
+{
+    private RegisterValue? _currentCopy;
+    private long _currentCopySince;
+    private long _maxHeight;
+    private ulong _lastSearchTag;
+
+    /// <summary>Records a height (version number) of the state that a member has reported.</summary>
+    public void OnHeight(long height) => _maxHeight = Math.Max(_maxHeight, height);
+
+    /// <summary>Records when this node got its current copy of the register, and the greatest height (version number) of the state that it has seen.</summary>
+    public void Update(long now)
+    {
+        var held = context.Lineage.IsNone ? null : GetLatestCopy(context.Lineage.Incarnation).Value;
+        if (!ReferenceEquals(held, _currentCopy))
+        {
+            (_currentCopy, _currentCopySince) = (held, now);
+            OnHeight(held?.State.Height ?? 0);
+        }
+    }
+
+    public void OnRequest(long now, NodeInstance from, RegisterCopyRequest request) =>
+        context.Outbox.Replies.Add(new GatedReply(from, DescribeCopy(now, request.Register.Id, request.WantsValue) with { Tag = request.Tag }, null, null));
+
+    /// <summary>Starts a search for the latest copy of the node's register, with this node's copy as the first answer.</summary>
+    public RegisterCopySearch BeginSearch(long now) =>
+        new(context.Lineage.Incarnation, ++_lastSearchTag, context.Setup.SuccessionTiming, DescribeCopy(now, context.Lineage.Incarnation, withValue: true));
+
+    private RegisterCopy DescribeCopy(long now, Guid incarnation, bool withValue)
+    {
+        var (held, ballot) = GetLatestCopy(incarnation);
+        var configuration = context.Lineage.Incarnation == incarnation ? context.Configuration : held?.Configuration;
+        return new RegisterCopy(
+            held?.GetRegisterId(default) ?? default,
+            ballot,
+            held?.Position ?? Position.None,
+            Math.Max(_maxHeight, held?.State.Height ?? 0),
+            TimeSpan.FromTicks(Math.Max(now - _currentCopySince, 0)),
+            configuration,
+            withValue ? held : null)
+        {
+            From = context.Setup.Acceptor,
+        };
+    }
+
+    /// <summary>
+    /// Gets this node's latest copy of a register, and the ballot of that copy. The copy may have been accepted here without being chosen by a majority.
+    /// </summary>
+    private (RegisterValue? Value, Ballot Ballot) GetLatestCopy(Guid incarnation)
+    {
+        (RegisterValue? Value, Ballot Ballot) best = default;
+        ReadOnlySpan<(RegisterValue? Value, Ballot Ballot)> all =
+        [
+            (context.Acceptor.Value, context.Acceptor.AcceptedBallot),
+            (context.Acceptor.PreviousValue, context.Acceptor.PreviousBallot),
+            (context.Acceptor.Staged, context.Acceptor.StagedBallot),
+            (context.Proposer.Chosen, context.Proposer.ChosenBallot),
+            (context.Client.Known, context.Client.KnownBallot),
+        ];
+        foreach (var (value, ballot) in all)
+        {
+            if (value is { Configuration.Epoch: > 0 } && value.Lineage.Incarnation == incarnation
+                && (best.Value is null || Rank(value, ballot).CompareTo(Rank(best.Value, best.Ballot)) > 0))
+            {
+                best = (value, ballot);
+            }
+        }
+
+        return best;
+
+        static (long Epoch, Ballot Ballot, long Revision) Rank(RegisterValue value, Ballot ballot) =>
+            (value.Configuration.Epoch, ballot, value.Position.Revision);
+    }
+}
