@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using Gossip.Agreement;
 
 namespace Gossip.Coordination;
@@ -5,7 +7,7 @@ namespace Gossip.Coordination;
 /// <summary>
 /// The leases, the locks and the store. Together they form one register: a value that the voters agree on. Immutable. Applying an operation never throws.
 /// </summary>
-internal sealed partial record CoordinationState : IRegisterState
+internal sealed record CoordinationState : IRegisterState
 {
     /// <summary>
     /// The gap between the highest known version of a lost register and the first version of the register that replaces it (its successor). The lost register
@@ -108,5 +110,197 @@ internal sealed partial record CoordinationState : IRegisterState
             Locks = LockTable.Empty with { IsPaused = true },
             Store = store with { Log = new ChangeLog(version, [], 0) },
         }));
+    }
+
+    /// <summary>
+    /// Applies an operation. Returns a new object even if nothing changed, because the voters record an operation's result only when they get a new state.
+    /// Without that record, a delayed duplicate of a refused operation could succeed after its client had received the refusal. Only a lease renewal returns
+    /// this object, because a renewal is idempotent and needs no record.
+    /// </summary>
+    public CoordinationState Apply(CoordinationChange change, out CoordinationResult result)
+    {
+        var baseState = (Version == 0 || Locks.IsPaused) && change.Floor > Version ? StartAtVersion(change.Floor) : this;
+        (var after, result) = change switch
+        {
+            RenewLease renew => Renew(renew),
+            OpenLease open => baseState.Open(open),
+            CloseLease close => baseState.EndLeases([close.Lease]).WithResult(),
+            SetWatching watch => baseState.Watch(watch),
+            RequestLock request => baseState.Request(request),
+            ReleaseLock release => baseState.Release(release),
+            WriteStore write => baseState.Write(write),
+            AdvanceTime time => baseState.Advance(time).WithResult(),
+            RestoreState restore =>
+                Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),
+            _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Not an operation."),
+        };
+        return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after.TrimChangeLog();
+    }
+
+    private CoordinationState StartAtVersion(long floor) => this with { Version = floor, Store = Store with { Log = new ChangeLog(floor, [], 0) } };
+
+    private (CoordinationState After, CoordinationResult Result) WithResult(CoordinationOutcome outcome = CoordinationOutcome.Done, long number = 0) =>
+        (this, new CoordinationResult(outcome, Version, number));
+
+    private (CoordinationState After, CoordinationResult Result) Renew(RenewLease renew) => Locks.Leases.TryGetValue(renew.Lease, out var lease)
+        ? (this, new CoordinationResult(CoordinationOutcome.Done, Version)
+        {
+            HeldLocks = lease.Requests.IsEmpty ? [] : [.. Locks.GrantsSince(renew.ListsAfter).Where(grant => grant.Lease == renew.Lease).Reverse()],
+        })
+        : WithResult(CoordinationOutcome.Ended);
+
+    /// <summary>Opens a lease. First ends any earlier lease of the same node and generation, because the node has abandoned that lease.</summary>
+    private (CoordinationState After, CoordinationResult Result) Open(OpenLease open)
+    {
+        var state = EndLeases(Locks.Leases.Where(lease => lease.Value.Owner == open.Owner).Select(lease => lease.Key));
+        var number = state.Version + 1;
+        var after = state with
+        {
+            Version = number,
+            LongestLease = open.Duration > LongestLease ? open.Duration : LongestLease,
+            Locks = state.Locks.AddLease(new NodeLease(open.Owner, open.Duration, open.Address) { Watches = open.Watches }, number),
+        };
+        return after.Bytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.Bytes) : after.WithResult(number: number);
+    }
+
+    private (CoordinationState After, CoordinationResult Result) Watch(SetWatching watch) => Locks.Leases.ContainsKey(watch.Lease)
+        ? (this with { Locks = Locks.Watch(watch.Lease, watch.Watches) }).WithResult()
+        : WithResult(CoordinationOutcome.Ended);
+
+    private (CoordinationState After, CoordinationResult Result) Request(RequestLock request)
+    {
+        if (!Locks.Leases.TryGetValue(request.Lease, out var lease))
+        {
+            return WithResult(CoordinationOutcome.Ended);
+        }
+
+        if (lease.Requests.TryGetValue(request.Request, out var claim))
+        {
+            var isHeld = Locks.Locks[claim.Lock].Holders.ContainsKey(claim.Key);
+            return isHeld ? WithResult(number: claim.Key) : WithResult(CoordinationOutcome.Waiting);
+        }
+
+        var lockState = Locks.Locks.GetValueOrDefault(request.Name);
+        if (lockState is not null && lockState.Permits != request.Terms.Permits)
+        {
+            return WithResult(CoordinationOutcome.PermitsMismatch, lockState.Permits);
+        }
+
+        if (!request.Waits && (Locks.IsPaused || lockState is { Waiting.IsEmpty: false } || lockState?.CanGrant(request.Terms.IsShared) == false))
+        {
+            return WithResult(CoordinationOutcome.Refused);
+        }
+
+        var version = Version;
+        var locks = Locks.Add(request.Name, request.Terms, new LockRequest(request.Lease, request.Request, request.Terms.IsShared), ref version);
+        var after = this with { Version = version, Locks = locks };
+        return after.Bytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.Bytes)
+            : locks.Locks[request.Name].Holders.ContainsKey(version) ? after.WithResult(number: version)
+            : after.WithResult(CoordinationOutcome.Waiting);
+    }
+
+    private (CoordinationState After, CoordinationResult Result) Release(ReleaseLock release)
+    {
+        List<long> ended = [];
+        var version = Version;
+        var locks = Locks.Remove(release.Lease, release.Request, release.Next, ref version, ended);
+        return ReferenceEquals(locks, Locks) ? WithResult(CoordinationOutcome.Ended) : WithEndedLocks(locks, version, ended).WithResult();
+    }
+
+    private CoordinationState EndLeases(IEnumerable<long> leases)
+    {
+        List<long> ended = [];
+        var (locks, version) = (Locks, Version);
+        foreach (var lease in leases)
+        {
+            locks = locks.EndLease(lease, ref version, ended);
+        }
+
+        return ReferenceEquals(locks, Locks) ? this : WithEndedLocks(locks, version, ended);
+    }
+
+    /// <summary>Builds the state after locks or leases have ended, and removes the store entries that were bound to them.</summary>
+    private CoordinationState WithEndedLocks(LockTable locks, long version, List<long> ended)
+    {
+        var store = Store;
+        version++;
+        foreach (var number in ended)
+        {
+            store = store.RemoveBoundTo(number, version);
+        }
+
+        return this with { Version = version, Locks = locks, Store = store };
+    }
+
+    private CoordinationState Advance(AdvanceTime time)
+    {
+        var state = EndLeases(time.ExpiredLeases);
+        var clock = time.Clock > Clock ? time.Clock : Clock;
+        var version = Version == 0 ? 0 : state.Version + 1; // stays 0 until an operation with a Floor sets the first version
+        state = state with { Version = version, Clock = clock, Store = state.Store.Expire(clock, version) };
+        return time.EndsPause && Locks.IsPaused
+            ? state with { Pause = TimeSpan.Zero, Locks = state.Locks.Resume(ref version), Version = version }
+            : state;
+    }
+
+    private (CoordinationState After, CoordinationResult Result) Write(WriteStore write)
+    {
+        foreach (var condition in write.Conditions)
+        {
+            if (!IsSatisfied(condition))
+            {
+                return WithResult(condition.Kind == StoreConditionKind.Held ? CoordinationOutcome.Ended : CoordinationOutcome.Refused);
+            }
+        }
+
+        var (store, version, sum) = (Store, Version + 1, 0L);
+        foreach (var edit in write.Edits)
+        {
+            switch (edit)
+            {
+                case SetEntry set when set.BoundTo > 0 && !Locks.IsInUse(set.BoundTo):
+                    return WithResult(CoordinationOutcome.Ended);
+                case SetEntry set:
+                    store = store.Put(new StoredEntry(set.Key, set.Kind, set.Value, version)
+                    {
+                        Expires = set.TimeToLive > TimeSpan.Zero ? Clock + set.TimeToLive : TimeSpan.Zero,
+                        BoundTo = set.BoundTo,
+                    });
+                    break;
+                case AddToEntry add when StoreEntries.ComputeSum(store.Find(add.Key), add.Amount) is { } newValue:
+                    var entry = store.Find(add.Key) ?? new StoredEntry(add.Key, PayloadKind.Text, default, version);
+                    store = store.Put(entry with { Value = Encoding.UTF8.GetBytes(newValue.ToString(CultureInfo.InvariantCulture)), Version = version });
+                    sum = newValue;
+                    break;
+                case AddToEntry:
+                    return WithResult(CoordinationOutcome.InvalidNumber);
+                default:
+                    store = store.Remove(edit.Key, version);
+                    break;
+            }
+        }
+
+        if (store.Bytes > Store.Bytes && store.Bytes + Unknown.Length + Math.Max(Locks.Bytes, CoordinationLimits.LockReserve) > CoordinationLimits.MaxBytes)
+        {
+            return WithResult(CoordinationOutcome.Full);
+        }
+
+        return ReferenceEquals(store, Store) ? WithResult() : (this with { Version = version, Store = store }).WithResult(number: sum);
+    }
+
+    private bool IsSatisfied(in StoreCondition condition) => condition.Kind switch
+    {
+        StoreConditionKind.Absent => Find(condition.Key) is null,
+        StoreConditionKind.Exists => Find(condition.Key) is not null,
+        StoreConditionKind.Version => Find(condition.Key)?.Version == condition.Number,
+        StoreConditionKind.Held => FindLock(condition.Key)?.Holders.ContainsKey(condition.Number) == true,
+        _ => false,
+    };
+
+    /// <summary>Drops the oldest changes from the store's change log, so that the whole state stays within its size limit.</summary>
+    private CoordinationState TrimChangeLog()
+    {
+        var log = Store.Log.Trim(CoordinationLimits.MaxBytes - Bytes, entry => Find(entry.Key)?.Version == entry.Version);
+        return ReferenceEquals(log, Store.Log) ? this : this with { Store = Store with { Log = log } };
     }
 }

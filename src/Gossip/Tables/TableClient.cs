@@ -9,7 +9,7 @@ namespace Gossip.Tables;
 /// One node's access to the cluster's table. Reads and writes go through the register, the value that the voters agree on. Heartbeats and announcements of new
 /// versions go through gossip.
 /// </summary>
-internal sealed partial class TableClient : ITableClient
+internal sealed class TableClient : ITableClient
 {
     private const string OperationName = "A call to the table";
     private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(1);
@@ -41,14 +41,6 @@ internal sealed partial class TableClient : ITableClient
 
     private int Floor => _floor == TableVersionFloor.Clock ? ClockFloor.At(_time.GetUtcNow()) : 0;
 
-    public Task<TableSnapshot> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(Timeout, cancellationToken);
-
-    public async Task<TableSnapshot> ReadRowAsync(string key, CancellationToken cancellationToken)
-    {
-        TableChecks.ValidateKey(key);
-        return (await ReadAsync(Timeout, cancellationToken).ConfigureAwait(false)).FilterByKey(key);
-    }
-
     public async Task<bool> InsertRowAsync(string key, ReadOnlyMemory<byte> value, TableVersion version, bool isTerminal, CancellationToken cancellationToken)
     {
         TableChecks.ValidateKey(key);
@@ -60,6 +52,70 @@ internal sealed partial class TableClient : ITableClient
 
         var change = new InsertRow(version, key, value, isTerminal, Floor);
         return await WriteAsync(change, version, key, value.Length, cancellationToken).ConfigureAwait(false) is not null;
+    }
+
+    private async Task<TableResult> ChangeAsync(TableChange change, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        ThrowIfStopped();
+        var answer = await _register.ChangeAsync(body, timeout, cancellationToken).ConfigureAwait(false);
+        if (!TableFormat.TryReadResult(answer.Span, out var result) || result.Outcome == TableOutcome.Unknown)
+        {
+            throw new TableOperationUnknownException(change.GetType().Name);
+        }
+
+        _versions.Advance(result.Version.Number);
+        return result;
+    }
+
+    public async Task<TableSwap> SwapRowAsync(string key, ReadOnlyMemory<byte> value, TableSnapshot seen, bool isTerminal, CancellationToken cancellationToken)
+    {
+        TableChecks.ValidateKey(key);
+        TableChecks.ValidateRow(value);
+        ArgumentNullException.ThrowIfNull(seen);
+        value = value.ToArray(); // copied because the result refers to it, and the caller may reuse its buffer
+        TableChange change = seen.Find(key) is { } row
+            ? new UpdateRow(seen.Version, key, row.Stamp, value, isTerminal)
+            : new InsertRow(seen.Version, key, value, isTerminal, Floor);
+
+        // On success, return the row that this caller wrote, not the latest row that this node knows. The latest row may be another caller's, and the next swap
+        // would then overwrite a value that this caller never saw.
+        return await WriteAsync(change, seen.Version, key, value.Length, cancellationToken).ConfigureAwait(false) is { } version
+            ? new TableSwap(succeeded: true, _snapshots.GetSnapshot(version, key, new StoredRow(value, version.Stamp, isTerminal), _facts.View))
+            : new TableSwap(succeeded: false, (await GetNewerSnapshotAsync(seen.Version, cancellationToken).ConfigureAwait(false)).FilterByKey(key));
+    }
+
+    /// <summary>Adds the hidden row, unless there is one.</summary>
+    /// <returns>The hidden row that is in the table afterwards: the existing one, or the one just added.</returns>
+    public async Task<ReadOnlyMemory<byte>> GetOrAddHiddenRowAsync(ReadOnlyMemory<byte> row, CancellationToken cancellationToken)
+    {
+        var start = _time.GetTimestamp();
+        while (true)
+        {
+            var value = await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+            if (FindHiddenRow(value) is { } found)
+            {
+                return found.Value;
+            }
+
+            var version = ((TableState)value.State).Version;
+            if (await WriteAsync(
+                new InsertRow(version, TableState.HiddenKey, row, IsTerminal: true, Floor),
+                version,
+                TableState.HiddenKey,
+                row.Length,
+                cancellationToken).ConfigureAwait(false) is not null)
+            {
+                return row;
+            }
+        }
+    }
+
+    public Task<TableSnapshot> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(Timeout, cancellationToken);
+
+    public async Task<TableSnapshot> ReadRowAsync(string key, CancellationToken cancellationToken)
+    {
+        TableChecks.ValidateKey(key);
+        return (await ReadAsync(Timeout, cancellationToken).ConfigureAwait(false)).FilterByKey(key);
     }
 
     public async Task<bool> UpdateRowAsync(
@@ -158,6 +214,13 @@ internal sealed partial class TableClient : ITableClient
         return await _register.TakeTurnAsync(Timeout, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Reads the hidden row, which users do not see. It identifies the register of the locks and the store. Null when there is none.</summary>
+    public async Task<ReadOnlyMemory<byte>?> ReadHiddenRowAsync(CancellationToken cancellationToken)
+    {
+        ThrowIfStopped();
+        return FindHiddenRow(await _register.ReadAsync(Timeout, cancellationToken).ConfigureAwait(false))?.Value;
+    }
+
     private async Task<TableSnapshot> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         ThrowIfStopped();
@@ -243,19 +306,6 @@ internal sealed partial class TableClient : ITableClient
     private Task<TableResult> ChangeAsync(TableChange change, TimeSpan timeout, CancellationToken cancellationToken) =>
         ChangeAsync(change, TableFormat.Encode(change), timeout, cancellationToken);
 
-    private async Task<TableResult> ChangeAsync(TableChange change, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        ThrowIfStopped();
-        var answer = await _register.ChangeAsync(body, timeout, cancellationToken).ConfigureAwait(false);
-        if (!TableFormat.TryReadResult(answer.Span, out var result) || result.Outcome == TableOutcome.Unknown)
-        {
-            throw new TableOperationUnknownException(change.GetType().Name);
-        }
-
-        _versions.Advance(result.Version.Number);
-        return result;
-    }
-
     /// <summary>Creates the error for a full table. Only the voters know the exact size, so the error contains the size that this node last saw.</summary>
     private TableLimitException CreateTableFullException(string key, int length)
     {
@@ -282,6 +332,45 @@ internal sealed partial class TableClient : ITableClient
         if (_stopped.IsCancellationRequested)
         {
             throw new GossipStateException(OperationName, GossipNodeState.Stopped);
+        }
+    }
+
+    /// <summary>
+    /// Gets a snapshot that is newer than the version that the caller saw. The reply to the failed write has usually delivered one, so no read is needed.
+    /// </summary>
+    private async ValueTask<TableSnapshot> GetNewerSnapshotAsync(TableVersion seen, CancellationToken cancellationToken) =>
+        _register.Known is { State: TableState table } known && table.Version.Stamp > seen.Stamp
+            ? _snapshots.GetSnapshot(known, _facts.View)
+            : await ReadAsync(Timeout, cancellationToken).ConfigureAwait(false);
+
+    private static StoredRow? FindHiddenRow(RegisterValue value) => ((TableState)value.State).Rows.GetValueOrDefault(TableState.HiddenKey);
+
+    /// <summary>
+    /// Removes all rows except the hidden one. Without that row, nodes would create a second register for the locks and the key-value store. The rows are
+    /// named one by one, because <see cref="ClearTable"/> would also remove a hidden row that was added after the read.
+    /// </summary>
+    private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
+    {
+        var start = _time.GetTimestamp();
+        var hasRemoved = false;
+        try
+        {
+            while (true)
+            {
+                ThrowIfStopped();
+                var table = (TableState)(await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false)).State;
+                var rows = table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp));
+                var result = await ChangeAsync(new RemoveRows([.. rows]), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+                hasRemoved |= result.Outcome == TableOutcome.Done;
+                if (result.Version.Stamp <= table.Version.Stamp + (result.Outcome == TableOutcome.Done ? 1 : 0))
+                {
+                    return result; // no other change came in between, so only the hidden row is left
+                }
+            }
+        }
+        catch (TableUnavailableException e) when (hasRemoved && !e.MayHaveHappened)
+        {
+            throw new TableUnavailableException($"Some rows were removed, but rows that were written meanwhile may remain. {e.Message}", mayHaveHappened: true);
         }
     }
 }

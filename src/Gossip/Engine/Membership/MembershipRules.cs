@@ -6,10 +6,15 @@ namespace Gossip.Engine;
 /// Applies statements (reports of a member's state) to this node's view (SWIM §4.2). Of two statements about the same member, the one with the higher
 /// (generation, incarnation, state) tuple wins. Only the member itself raises its incarnation, which is how it refutes a suspicion.
 /// </summary>
-internal sealed partial class MembershipRules(EngineContext context, ProbeSchedule schedule)
+internal sealed class MembershipRules(EngineContext context, ProbeSchedule schedule)
 {
+    private readonly SuspectList _suspects = new();
+
     /// <summary>Called when a dead or left member is alive again. That member and this node must then compare their views.</summary>
     public Action<Member>? Revived { get; set; }
+
+    /// <summary>The time when the next suspicion ends, in engine ticks.</summary>
+    public long NextDeadline => _suspects.NextDeadline;
 
     private MemberTable Table => context.Table;
 
@@ -91,6 +96,47 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
         self.Incarnation = Math.Max(self.Incarnation, incarnation) + 1;
         context.Outbox.ViewChanged = true;
         context.Rumours.SpreadMember(self);
+    }
+
+    /// <summary>
+    /// Suspects a member that did not answer this node's probes. <paramref name="refused"/> is true when the member's machine refused the connection,
+    /// because no process listens there.
+    /// </summary>
+    public void Accuse(Member member, bool refused)
+    {
+        if (member.State != MemberState.Leaving)
+        {
+            Suspect(member, member.Incarnation, context.Self.Id);
+            if (refused)
+            {
+                member.Suspicion?.ShortenTo(Now + context.Timing.SuspicionAfterRefusal(Table.PresentCount).Ticks);
+                _suspects.ResetDeadline();
+            }
+        }
+        else if (Now - member.StateSince >= context.Timing.SuspicionMax(Table.PresentCount).Ticks)
+        {
+            // A leaving member may stop answering before its final announcement arrives, so it gets a grace period. In this branch, the grace period has ended.
+            SetDead(member, member.Incarnation, context.Self.Id, Now, "it stopped answering while it was leaving");
+        }
+    }
+
+    /// <summary>Finds the suspected members that did not refute in time, and declares them dead.</summary>
+    public void OnTick()
+    {
+        if (NextDeadline > Now)
+        {
+            return;
+        }
+
+        for (var i = _suspects.Count - 1; i >= 0; i--)
+        {
+            var suspect = _suspects[i];
+            if (suspect.Suspicion!.Deadline <= Now)
+            {
+                AddEvidence(suspect, context.Self.Id, EvidenceKind.SuspicionExpired);
+                SetDead(suspect, suspect.Incarnation, context.Self.Id, Now, "it did not refute the suspicion in time");
+            }
+        }
     }
 
     private void ApplyAboutSelf(in MemberStatement statement)
@@ -306,4 +352,57 @@ internal sealed partial class MembershipRules(EngineContext context, ProbeSchedu
 
     private void AddEvidence(Member member, NodeId witness, EvidenceKind kind) =>
         (member.Evidence ??= new EvidenceLog()).Add(Now, witness, kind);
+
+    private void Suspect(Member member, ulong incarnation, NodeId accuser)
+    {
+        if (incarnation < member.Incarnation || member.State is not (MemberState.Alive or MemberState.Suspect) || context.Options.IsClient)
+        {
+            return; // the accusation is outdated, or this node is a client, which leaves suspicions to the members
+        }
+
+        if (member.Suspicion is { } suspicion && incarnation == member.Incarnation)
+        {
+            if (suspicion.Confirm(accuser))
+            {
+                _suspects.ResetDeadline();
+                AddEvidence(member, accuser, EvidenceKind.Accused);
+                context.Rumours.SpreadAccusation(member, accuser);
+            }
+
+            return;
+        }
+
+        StopSuspecting(member);
+        var present = Table.PresentCount;
+        member.Incarnation = incarnation;
+        member.Suspicion = new Suspicion(
+            accuser,
+            Now,
+            context.Timing.SuspicionMin(present),
+            context.Timing.SuspicionMax(present),
+            context.Timing.ConfirmationsNeeded(present));
+        _suspects.Add(member);
+        AddEvidence(member, accuser, EvidenceKind.Accused);
+        ChangeState(member, MemberState.Suspect, Now, accuser == context.Self.Id ? "it did not answer probes" : "another member suspects it");
+        context.Rumours.SpreadAccusation(member, accuser);
+    }
+
+    private void SetDead(Member member, ulong incarnation, NodeId declaredBy, long since, string reason)
+    {
+        StopSuspecting(member);
+        member.Incarnation = incarnation;
+        member.Accuser = declaredBy;
+        member.NextContact = Now + context.Timing.ReconnectMin.Ticks;
+        ChangeState(member, MemberState.Dead, since, reason);
+        context.Rumours.SpreadMember(member);
+    }
+
+    private void StopSuspecting(Member member)
+    {
+        if (member.Suspicion is not null)
+        {
+            member.Suspicion = null;
+            _suspects.Remove(member);
+        }
+    }
 }
