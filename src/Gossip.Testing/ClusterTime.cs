@@ -18,18 +18,6 @@ internal sealed class ClusterTime : IAsyncDisposable
     /// <summary>The largest step while the nodes are known to be idle. The caller's condition is checked again after each step.</summary>
     private static readonly TimeSpan MaxIdleStep = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// How long to wait, in real time, when the nodes look idle but the thread pool is busy. The pool's work may belong to the nodes or to unrelated
-    /// code.
-    /// </summary>
-    private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(0.5);
-
-    /// <summary>
-    /// The longest wait, in real time, for packets in flight and busy nodes. The wait is limited because a blocked handler may itself be waiting for
-    /// the clock.
-    /// </summary>
-    private static readonly TimeSpan MaxIdleWait = TimeSpan.FromMilliseconds(100);
-
     private readonly VirtualClock _clock = new();
     private readonly InMemoryNetwork _network;
     private readonly IEnumerable<GossipNode> _nodes;
@@ -70,12 +58,13 @@ internal sealed class ClusterTime : IAsyncDisposable
     {
         var start = _clock.GetTimestamp();
         var end = maxDuration == Timeout.InfiniteTimeSpan || maxDuration.Ticks > long.MaxValue - start ? long.MaxValue : start + maxDuration.Ticks;
+        var idle = new IdleWait(_clock, AreNodesBusy);
         Interlocked.Increment(ref _fastForwardCount);
         try
         {
             while (true)
             {
-                var isIdle = WaitUntilIdle(cancellationToken);
+                var isIdle = idle.Wait(cancellationToken);
                 if (until())
                 {
                     return true;
@@ -96,37 +85,8 @@ internal sealed class ClusterTime : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until the nodes have nothing left to do at the current virtual time.</summary>
-    /// <returns>True if the nodes are known to be idle; false if the wait timed out.</returns>
-    private bool WaitUntilIdle(CancellationToken cancellationToken)
-    {
-        var started = TimeProvider.System.GetTimestamp();
-        var spin = default(SpinWait);
-        while (true)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            var nodesLookIdle = _network.InFlight == 0 && _clock.PendingCallbacks == 0
-                && !_nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
-            if (nodesLookIdle && IsPoolIdle())
-            {
-                return true;
-            }
-
-            if (TimeProvider.System.GetElapsedTime(started) > (nodesLookIdle ? GracePeriod : MaxIdleWait))
-            {
-                return false;
-            }
-
-            spin.SpinOnce(sleep1Threshold: -1);
-        }
-    }
-
-    private static bool IsPoolIdle()
-    {
-        ThreadPool.GetMaxThreads(out var maxThreads, out _);
-        ThreadPool.GetAvailableThreads(out var available, out _);
-        return ThreadPool.PendingWorkItemCount == 0 && available == maxThreads;
-    }
+    private bool AreNodesBusy() =>
+        _network.InFlight > 0 || _clock.PendingCallbacks > 0 || _nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
 
     private async Task FollowRealTimeAsync()
     {

@@ -125,6 +125,29 @@ public sealed class GossipTestClusterTests
         Assert.Equal(SendOutcome.Handled, Assert.Single(sent.Targets).Outcome);
     }
 
+    /// <summary>Steps are counted, not timed. A process of its own has no other tests in its thread pool.</summary>
+    [Fact]
+    public async Task Blocked_pool_thread_does_not_keep_the_steps_small()
+    {
+        var (exitCode, output) = await ChildTest.RunAsync(typeof(GossipTestClusterTests), nameof(Advance_beside_a_blocked_thread), ("GOSSIP_CHILD", "1"));
+        Assert.True(exitCode == 0, output);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task Advance_beside_a_blocked_thread()
+    {
+        await using var cluster = await StartAsync("a");
+        using var release = new ManualResetEventSlim();
+        var blocked = Task.Run(() => release.Wait(Token), Token);
+        var last = cluster.Time.GetTimestamp();
+
+        // While the pool counts as busy no step is longer than 25 ms, and the limit is reached without a large one.
+        await cluster.UntilAsync(() => cluster.Time.GetElapsedTime(Interlocked.Exchange(ref last, cluster.Time.GetTimestamp())) > TimeSpan.FromMilliseconds(500), cancellationToken: Token);
+
+        release.Set();
+        await blocked;
+    }
+
     [Fact]
     public async Task Minutes_pass_without_a_change_of_members()
     {
