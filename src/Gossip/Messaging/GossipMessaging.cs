@@ -26,7 +26,9 @@ public sealed partial class GossipMessaging : IGossipMessaging
     private readonly HandlerTable _handlers = new();
     private readonly InboundPipeline _pipeline = new();
     private readonly LaneTable _lanes;
-    private readonly PendingDeliveries _pending;
+    private readonly LegacySender _legacySender;
+    private readonly LegacyReceiver _legacyReceiver;
+    private readonly BestEffortNumbers _numbers;
     private readonly HandlerInvocation _invocation;
     private readonly HandlerDispatcher _dispatcher;
     private readonly HandlerDispatcher _libraryDispatcher;
@@ -45,29 +47,28 @@ public sealed partial class GossipMessaging : IGossipMessaging
         options.Validate();
         _host = host;
         _types = types;
-        var windows = new DeliveryWindows();
         var transmitter = new EnvelopeTransmitter(host);
         var compression = new PayloadCompression(options);
         var formats = new PayloadFormats(types, compression);
         _announcer = new CompressionAnnouncer(host, compression);
         _lanes = new LaneTable(host, Counters, _backgroundWork, options);
-        _pending = new PendingDeliveries(host, transmitter, formats, Counters, options.MaxPending, options.SendQueue);
+        _legacySender = new LegacySender(host, transmitter, Counters, options);
+        _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
         var parts = new PartSender(
             (to, type, payload, requestOptions, token) => _sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         _handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)), options: null);
         _invocation = new HandlerInvocation(host, _handlers, _pipeline, compression, parts, maxMessageSize, Counters);
-        _dispatcher = new HandlerDispatcher(options, host.TimeProvider, _invocation.RunAsync);
-        _libraryDispatcher = new HandlerDispatcher(
-            new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, host.TimeProvider, _invocation.RunAsync);
+        _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
+        _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
         _intake = _lanes.Intake = new MessageIntake(host, types, _handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
-        var legacy = new LegacyReceiver(host, windows, _dispatcher, _invocation, _intake, _pending, _parts, _backgroundWork, Counters);
-        _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), legacy, windows, _intake, Counters);
+        _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters, options);
+        _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, _invocation.Stopped);
-        var bestEffort = new BestEffortSender(host, _lanes, _pending, transmitter, compression, Counters, spaceWaiter);
-        _sender = new MessageSender(host, _lanes, new LegacySender(_pending, transmitter), compression, bestEffort, parts, maxMessageSize);
+        var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
+        _sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, parts, maxMessageSize);
         Topics = new GossipTopics(this, new TopicParts(host, types, options, _pipeline, _outbound, _sender, ThrowIfStopping, _invocation.Stopped));
     }
 
@@ -84,10 +85,10 @@ public sealed partial class GossipMessaging : IGossipMessaging
     internal MessagingCounters Counters { get; } = new();
 
     /// <summary>The number of sent requests and reliable messages that await their outcome. A message to several targets counts once for each target.</summary>
-    internal int InFlight => _lanes.Count + _pending.Count;
+    internal int InFlight => _lanes.Count + _legacySender.Count;
 
     /// <summary>The number of other nodes for which this node keeps send state, such as sequence numbers.</summary>
-    internal int KnownPeers => _lanes.KnownPeers + _pending.KnownPeers;
+    internal int KnownPeers => _lanes.KnownPeers + _legacySender.KnownPeers + _numbers.Count;
 
     /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
     internal long PartBytes => _parts.Bytes;
@@ -212,8 +213,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
             }
             else
             {
-                var space = envelope.Mode == MessageMode.Request ? SequenceSpace.Request : SequenceSpace.Reliable;
-                _pending.OnFailure(envelope.Address.Target, space, envelope.Address.Sequence);
+                _legacySender.OnFailure(envelope.Mode, envelope.Address);
             }
         }
     }
@@ -222,7 +222,8 @@ public sealed partial class GossipMessaging : IGossipMessaging
     internal void OnViewChanged(ClusterView view)
     {
         _lanes.OnViewChanged(view);
-        _pending.OnViewChanged(view);
+        _legacySender.OnViewChanged(view);
+        _numbers.OnViewChanged(view);
         _announcer.OnViewChanged(view);
         Topics.OnViewChanged();
     }
@@ -263,10 +264,12 @@ public sealed partial class GossipMessaging : IGossipMessaging
         _stopping = true;
         await Topics.WithdrawClientSubscriptionsAsync(deadline).ConfigureAwait(false);
         _intake.BeginStop();
+        _legacyReceiver.RefuseHeld();
         try
         {
             await _lanes.WhenReadersFinished().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
-            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _pending.WhenIdle(), Topics.WhenIdle()).WaitAsync(deadline).ConfigureAwait(false);
+            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle(), Topics.WhenIdle())
+                .WaitAsync(deadline).ConfigureAwait(false);
             await _backgroundWork.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
@@ -288,7 +291,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         _stopped = true;
         _invocation.Stop();
         _lanes.Close();
-        _pending.Close();
+        _legacySender.Close();
         _parts.Close();
     }
 

@@ -31,8 +31,8 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     private volatile TaskCompletionSource _introduced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _seedLoop = Task.CompletedTask;
     private long _viewVersion;
-    private readonly LogLimit _warningLimit;
-    private readonly LogLimit _refusalLimit; // a separate limit: other nodes can trigger refusals, which must not suppress other warnings
+    private readonly Throttle _warningLimit;
+    private readonly Throttle _refusalLimit; // a separate limit: other nodes can trigger refusals, which must not suppress other warnings
     private volatile bool _leaving;
 
     public NodeRuntime(
@@ -55,8 +55,8 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         _streams = streams;
         _time = time;
         _logger = logger;
-        _warningLimit = new LogLimit(time, WarningInterval);
-        _refusalLimit = new LogLimit(time, WarningInterval);
+        _warningLimit = new Throttle(time, WarningInterval);
+        _refusalLimit = new Throttle(time, WarningInterval);
         _random = new SeededRandom(randomSeed);
         Identity = new NodeIdentity(options, storedId, plan.Advertised, time.GetUtcNow(), _random);
         plan.Tls?.Self = Identity.Instance.Id;

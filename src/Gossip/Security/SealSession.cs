@@ -15,7 +15,7 @@ internal readonly record struct SealSessionId(Bits128 KeyFingerprint, NodeInstan
 internal sealed class SealSession(SealSessionId id, SealCipher cipher, int windowSize) : IDisposable
 {
     private readonly Lock _gate = new(); // a cipher is not thread-safe
-    private readonly ReplayWindow _window = new(windowSize);
+    private readonly SequenceWindow _window = new(windowSize);
     private SealCipher? _cipher = cipher;
     private bool _disposed;
 

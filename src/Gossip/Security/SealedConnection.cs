@@ -37,7 +37,5 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public void Flush() => inner.Flush();
 
-    public object? State { get; set; }
-
     public void Close(Exception? error) => inner.Close(error);
 }

@@ -12,10 +12,13 @@ namespace Gossip.Security;
 /// </summary>
 internal sealed class SealedTransport : ITransport, ITransportSink
 {
+    /// <summary>Limits the replies to frames that could not be decrypted. Any host can send such frames, and must not trigger unlimited replies.</summary>
+    private const int MaxRefusalsPerSecond = 32;
+
     private readonly ITransport _inner;
     private readonly GossipKeys _keys;
     private readonly ISealedTransportOwner _owner;
-    private readonly RefusalBudget _refusals;
+    private readonly Throttle _refusals;
     private readonly PacketSealer _datagramSealer;
     private readonly PacketSealer _streamSealer;
     private readonly PacketOpener _datagramOpener;
@@ -28,7 +31,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         _inner = inner;
         _keys = keys;
         _owner = owner;
-        _refusals = new RefusalBudget(time);
+        _refusals = new Throttle(time, TimeSpan.FromSeconds(1), MaxRefusalsPerSecond);
         var bootNumber = SealFormat.NewBootNumber();
         _datagramSealer = new PacketSealer(scope, SealPath.Datagram, bootNumber);
         _streamSealer = new PacketSealer(scope, SealPath.Stream, bootNumber);

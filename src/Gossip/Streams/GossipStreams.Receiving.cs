@@ -60,7 +60,7 @@ public sealed partial class GossipStreams
         foreach (var link in _links.Values)
         {
             // Streams with a member that has left are not aborted here, because its last bytes may still be in transit. That member ends its streams itself.
-            var isGone = PendingDeliveries.IsGone(view, link.Peer) && view.Find(link.Peer.Id)?.State != MemberState.Left;
+            var isGone = view.IsGone(link.Peer) && view.Find(link.Peer.Id)?.State != MemberState.Left;
             if (isGone || hasLeft || view.Local.Instance != link.Self)
             {
                 link.FailAll(StreamEnd.MemberGone, notifyPeer: true);
@@ -111,7 +111,7 @@ public sealed partial class GossipStreams
     private void OnOpen(NodeInstance sender, in StreamOpen open, ITransportConnection connection)
     {
         var address = open.Address;
-        if (sender.Id == _host.Self.Id || PendingDeliveries.IsGone(_host.View, sender))
+        if (sender.Id == _host.Self.Id || _host.View.IsGone(sender))
         {
             Counters.Dropped.Add();
             return;

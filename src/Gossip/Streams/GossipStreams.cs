@@ -171,7 +171,7 @@ public sealed partial class GossipStreams : IGossipStreams
         var view = _host.View;
         foreach (var link in _links.Values)
         {
-            if (PendingDeliveries.IsGone(view, link.Peer))
+            if (view.IsGone(link.Peer))
             {
                 link.FailAll(StreamEnd.MemberGone, notifyPeer: true); // the member left without ending its streams
             }

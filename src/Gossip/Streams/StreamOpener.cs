@@ -86,7 +86,7 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
     {
         foreach (var pending in _pending.Values)
         {
-            if (PendingDeliveries.IsGone(view, pending.Target))
+            if (view.IsGone(pending.Target))
             {
                 pending.Fail(new MemberUnreachableException(pending.Target, StreamEnd.MemberGone.Text));
             }
@@ -105,7 +105,7 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
     {
         var target = pending.Target;
         var view = host.View;
-        if (PendingDeliveries.IsGone(view, target))
+        if (view.IsGone(target))
         {
             pending.Fail(new MemberUnreachableException(target, StreamEnd.MemberGone.Text));
             return;

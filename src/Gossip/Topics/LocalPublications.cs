@@ -24,7 +24,7 @@ internal sealed class LocalPublications
     public LocalPublications(INodeContext host, TopicDelivery delivery, MessagingOptions options, CancellationToken stopped)
     {
         (_host, _delivery, _stopped) = (host, delivery, stopped);
-        _dispatcher = new HandlerDispatcher(options, host.TimeProvider, RunAsync);
+        _dispatcher = new HandlerDispatcher(options, RunAsync);
     }
 
     /// <summary>Excludes a handler from <see cref="WhenIdle"/>. A handler that awaits that task would otherwise wait for itself.</summary>

@@ -94,16 +94,6 @@ internal interface ITransportConnection
         // TrySendWithoutFlush sends at once by default.
     }
 
-    /// <summary>An object that the upper layer stores with the connection.</summary>
-    object? State
-    {
-        get => null;
-        set
-        {
-            // Not stored by default: the upper layer then recreates the object each time.
-        }
-    }
-
     /// <summary>
     /// Queues a frame as <see cref="TrySend"/> does, but within the limited share of the queue that bulk data may use. Urgent frames therefore never wait
     /// behind more bulk data than that share. If this returns false, <see cref="ITransportSink.OnSendSpaceAvailable"/> is called later, unless the connection

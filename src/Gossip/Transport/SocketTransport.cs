@@ -193,7 +193,7 @@ internal sealed class SocketTransport : ITransport
 
     private async Task AcceptAsync(Socket listener)
     {
-        long? lastReportedAt = null;
+        var reports = new Throttle(_options.TimeProvider, AcceptReportPeriod);
         while (!_stop.IsCancellationRequested)
         {
             try
@@ -219,9 +219,8 @@ internal sealed class SocketTransport : ITransport
             catch (Exception error)
             {
                 Counters.AcceptErrors.Add();
-                if (lastReportedAt is not { } last || _options.TimeProvider.GetElapsedTime(last) >= AcceptReportPeriod)
+                if (reports.TryAcquire())
                 {
-                    lastReportedAt = _options.TimeProvider.GetTimestamp();
                     _sink!.OnAcceptFailed(error);
                 }
 

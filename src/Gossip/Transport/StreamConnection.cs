@@ -68,8 +68,6 @@ internal sealed class StreamConnection : ITransportConnection
 
     public NodeId RemoteNode { get; private set; }
 
-    public object? State { get; set; }
-
     private bool IsAccepted => Dialled.IsNone;
 
     /// <summary>Whether the link has ever been established.</summary>

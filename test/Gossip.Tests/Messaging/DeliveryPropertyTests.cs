@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>
-/// The delivery guarantees under random network faults. The first two seeds have nodes without lanes, which send through <c>PendingDeliveries</c>.
+/// The delivery guarantees under random network faults. The first two seeds have nodes without lanes, which send through <c>LegacySender</c>.
 /// </summary>
 [Slow]
 public class DeliveryPropertyTests

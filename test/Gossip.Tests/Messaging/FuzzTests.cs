@@ -101,8 +101,6 @@ public class FuzzTests
 
         public NodeEndpoint RemoteEndpoint => default;
 
-        public object? State { get; set; }
-
         public bool TrySend(ReadOnlySpan<byte> packet) => true;
 
         public void Close(Exception? error)

@@ -6,9 +6,10 @@ internal sealed class TestClock : TimeProvider
     private static readonly TimeSpan Infinite = TimeSpan.FromMilliseconds(-1);
 
     private readonly Lock _gate = new();
-    private readonly List<Timer> _timers = [];
+    private readonly SortedSet<Timer> _timers = new(Comparer<Timer>.Create(static (a, b) => (a.Due, a.Order).CompareTo((b.Due, b.Order))));
     private readonly DateTimeOffset _start = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private long _now;
+    private long _settings;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -29,7 +30,7 @@ internal sealed class TestClock : TimeProvider
         long next;
         lock (_gate)
         {
-            next = _timers.Count == 0 ? _now : _timers.Min(timer => timer.Due);
+            next = _timers.Min?.Due ?? _now;
         }
 
         Advance(TimeSpan.FromTicks(Math.Clamp(next - GetTimestamp(), 0, most?.Ticks ?? long.MaxValue)));
@@ -43,8 +44,8 @@ internal sealed class TestClock : TimeProvider
             Timer? due;
             lock (_gate)
             {
-                due = _timers.Where(timer => timer.Due <= _now).MinBy(timer => timer.Due);
-                if (due is null)
+                due = _timers.Min;
+                if (due is null || due.Due > _now)
                 {
                     return;
                 }
@@ -60,6 +61,9 @@ internal sealed class TestClock : TimeProvider
     {
         public long Due { get; private set; }
 
+        /// <summary>Timers of the same moment fire in the order in which they were set.</summary>
+        public long Order { get; private set; }
+
         public Action Run { get; } = run;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
@@ -69,7 +73,7 @@ internal sealed class TestClock : TimeProvider
                 clock._timers.Remove(this);
                 if (dueTime != Infinite)
                 {
-                    Due = clock.GetTimestamp() + dueTime.Ticks;
+                    (Due, Order) = (clock.GetTimestamp() + dueTime.Ticks, ++clock._settings);
                     clock._timers.Add(this);
                 }
             }

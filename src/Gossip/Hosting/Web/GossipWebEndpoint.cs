@@ -22,7 +22,7 @@ public sealed class GossipWebEndpoint
     private readonly GossipNode _node;
     private readonly WebTokens _tokens;
     private readonly HttpSessions _sessions;
-    private readonly LogLimit _warningLimit;
+    private readonly Throttle _warningLimit;
     private readonly CancellationToken _closing;
 
     /// <summary>Creates an endpoint for a node. Use the same instance for all requests to that node.</summary>
@@ -43,7 +43,7 @@ public sealed class GossipWebEndpoint
         _node = node;
         _tokens = new WebTokens(node.Options.Web.Token);
         _sessions = new HttpSessions(() => node.CanAcceptLink, link => node.AcceptAsync(link, closing), node.Time);
-        _warningLimit = new LogLimit(node.Time, WarningInterval);
+        _warningLimit = new Throttle(node.Time, WarningInterval);
     }
 
     /// <summary>The interval at which a web server has to send keep-alive frames on WebSockets.</summary>

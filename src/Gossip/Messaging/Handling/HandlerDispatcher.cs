@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 /// enforce its handler's ordering and concurrency limit. Handlers get slots in turn, and extra slots are reserved for handlers with no running message. A slow
 /// or hanging handler therefore cannot starve the others, unless the extra slots run out, too.
 /// </remarks>
-internal sealed partial class HandlerDispatcher
+internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMessage, ValueTask> run)
 {
     /// <summary>
     /// Limits one handler's share of the queue. A handler may occupy at most this multiple of the space that is still free, counted both in messages and in
@@ -15,9 +15,6 @@ internal sealed partial class HandlerDispatcher
     private const int MaxShareFactor = 7;
 
     private readonly Lock _gate = new();
-    private readonly MessagingOptions _options;
-    private readonly TimeProvider _time;
-    private readonly Func<InboundMessage, ValueTask> _run;
     private readonly Queue<HandlerEntry> _readyHandlers = new(); // handlers with messages that only wait for a slot
     private readonly Queue<InboundMessage> _passed = new(); // messages that have just passed their last gate
     private readonly List<HandlerSlot> _allSlots = []; // created on demand
@@ -26,18 +23,10 @@ internal sealed partial class HandlerDispatcher
     private readonly HashSet<HandlerSlot> _excluded = []; // slots that WhenIdle ignores, because their handlers are awaiting WhenIdle
     private int _running;
     private int _threads; // running handlers that occupy a thread, as opposed to being suspended in an await
-    private int _waiting; // messages that wait for a slot, at a gate, or for an earlier message
+    private int _waiting; // messages that wait for a slot or at a gate
     private long _bytes; // the size of all waiting and running messages
     private bool _closed;
     private TaskCompletionSource? _idle;
-
-    public HandlerDispatcher(MessagingOptions options, TimeProvider time, Func<InboundMessage, ValueTask> run)
-    {
-        _options = options;
-        _time = time;
-        _run = run;
-        _sweep = time.CreateTimer(static dispatcher => ((HandlerDispatcher)dispatcher!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
 
     public int Running
     {
@@ -67,10 +56,10 @@ internal sealed partial class HandlerDispatcher
     /// <summary>Gets the reason why a message of this size would be refused now, or null when there is room.</summary>
     public string? GetRefusalReason(HandlerEntry handler, int size)
     {
-        var freeBytes = _options.HandlerBytes - Volatile.Read(ref _bytes);
+        var freeBytes = options.HandlerBytes - Volatile.Read(ref _bytes);
 
         // MaxShareFactor limits one handler to 7/8 of the queue. The queue is a seventh larger, so that one handler can still queue HandlerQueue messages.
-        var freeEntries = (long)_options.HandlerQueue + (_options.HandlerQueue / MaxShareFactor) - _waiting;
+        var freeEntries = (long)options.HandlerQueue + (options.HandlerQueue / MaxShareFactor) - _waiting;
         return _closed ? Refusal.Stopping
             : size > freeBytes || handler.Bytes / MaxShareFactor > freeBytes ? Refusal.TargetBufferFull
             : handler.Waiting / MaxShareFactor < freeEntries || (handler.Waiting == 0 && HasSlot(handler)) ? null
@@ -82,21 +71,19 @@ internal sealed partial class HandlerDispatcher
     {
         lock (_gate)
         {
-            // If later messages were already passed on without this one, its sender has abandoned it. Handling it now would break the order.
-            var isTooLate = message.Key is not null && message.Order?.IsTooLate(message.Context.Id) == true;
-            message.Order?.RecordArrival(message.Context.Id, message.Oldest);
-            var isAccepted = !isTooLate && HasRoom(message.Handler, message.Context.Size);
-            if (isAccepted)
+            if (!HasRoom(message.Handler, message.Context.Size))
             {
-                _bytes += message.Context.Size;
-                message.Handler.Bytes += message.Context.Size;
-                message.Handler.Unfinished++;
-                Enqueue(message);
+                return false;
             }
 
-            Release(message.Order);
+            _bytes += message.Context.Size;
+            _waiting++;
+            message.Handler.Bytes += message.Context.Size;
+            message.Handler.Unfinished++;
+            message.Handler.Waiting++;
+            EnterGates(message);
             StartSlots();
-            return isAccepted;
+            return true;
         }
     }
 
@@ -146,14 +133,13 @@ internal sealed partial class HandlerDispatcher
         {
             _closed = true;
             InboundMessage[] unstarted =
-                [.. _allSlots.SelectMany(static slot =>
-                    slot.TakeUnstarted()), .. _readyHandlers.SelectMany(static handler =>
-                        handler.TakeReady()), .. _gatedHandlers.SelectMany(static entry =>
-                            entry.TakeWaitingAtGates()), .. _orders.SelectMany(static order => order.Take(static _ => true))];
+            [
+                .. _allSlots.SelectMany(static slot => slot.TakeUnstarted()),
+                .. _readyHandlers.SelectMany(static handler => handler.TakeReady()),
+                .. _gatedHandlers.SelectMany(static handler => handler.TakeWaitingAtGates()),
+            ];
             _readyHandlers.Clear();
-            _orders.Clear();
             _waiting = 0;
-            _sweep.Dispose();
             return unstarted;
         }
     }
@@ -166,7 +152,7 @@ internal sealed partial class HandlerDispatcher
             var last = ReleaseQueueSpace(slot);
 
             // A batch of slow messages occupies its slot for a long time, so batches are used only while at least half of the slots are free.
-            if (_readyHandlers.Count == 0 && _running <= _options.HandlerConcurrency / 2 && _threads <= _options.HandlerThreads / 2
+            if (_readyHandlers.Count == 0 && _running <= options.HandlerConcurrency / 2 && _threads <= options.HandlerThreads / 2
                 && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate))
             {
                 return true;
@@ -215,8 +201,8 @@ internal sealed partial class HandlerDispatcher
     /// </summary>
     private bool HasSlot(HandlerEntry handler)
     {
-        var multiplier = handler.Running == 0 && _options.HandlerConcurrency > 1 ? 2L : 1;
-        return _running < _options.HandlerConcurrency * multiplier && _threads < _options.HandlerThreads * multiplier;
+        var multiplier = handler.Running == 0 && options.HandlerConcurrency > 1 ? 2L : 1;
+        return _running < options.HandlerConcurrency * multiplier && _threads < options.HandlerThreads * multiplier;
     }
 
     /// <summary>Releases the queue space of the messages that a slot has handled. Returns the last of these messages.</summary>
@@ -241,20 +227,6 @@ internal sealed partial class HandlerDispatcher
         var last = slot.Messages[^1];
         slot.Clear();
         return last;
-    }
-
-    private void Enqueue(in InboundMessage message)
-    {
-        _waiting++;
-        message.Handler.Waiting++;
-        if (message.Order is not { } order || message.Key is null || order.IsNext(message.Context.Id))
-        {
-            EnterGates(message);
-        }
-        else
-        {
-            Hold(order, message);
-        }
     }
 
     private void EnterGates(in InboundMessage message)
@@ -334,7 +306,7 @@ internal sealed partial class HandlerDispatcher
         {
             if (!_idleSlots.TryPop(out var slot))
             {
-                slot = new HandlerSlot(this, _run);
+                slot = new HandlerSlot(this, run);
                 _allSlots.Add(slot);
             }
 

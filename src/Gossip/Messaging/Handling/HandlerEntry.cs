@@ -28,7 +28,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>The number of slots that the handler uses.</summary>
     public int Running { get; set; }
 
-    /// <summary>The number of messages that wait for a slot, at a gate, or for an earlier message.</summary>
+    /// <summary>The number of messages that wait for a slot or at a gate.</summary>
     public int Waiting { get; set; }
 
     /// <summary>The number of all waiting and running messages. Unlike the other counts, it can be read without the dispatcher's lock.</summary>

@@ -278,7 +278,7 @@ internal sealed partial class LanePeer
                 case MessageKind.Cancel:
                     if (DeliveryAddress.TryRead(reader.Bytes, out var address))
                     {
-                        _table.Intake.OnCancel(Instance, address.Sequence);
+                        _table.Intake.OnCancel(new RequestKey(Instance, address.Sequence, IsInLane: true));
                     }
 
                     break;

@@ -1,134 +1,203 @@
 using Gossip.Runtime;
-using Gossip.Transport;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
 
 /// <summary>
 /// Receives reliable messages, requests and answers in the format of version 0.1. In that format, each message carries its own target and sequence number.
+/// Messages can arrive out of order, so those for ordered handlers wait here for their predecessors. Thread-safe.
 /// </summary>
-internal sealed class LegacyReceiver(
-    INodeContext host,
-    DeliveryWindows windows,
-    HandlerDispatcher dispatcher,
-    HandlerInvocation invocation,
-    MessageIntake intake,
-    PendingDeliveries pending,
-    PartStore parts,
-    BackgroundWorkTracker backgroundWork,
-    MessagingCounters counters)
+internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, MessageIntake intake, MessagingCounters counters, MessagingOptions options)
+    : IFallbackReceiver
 {
-    /// <summary>Handles an answer or a cancellation. Returns false when it is malformed.</summary>
-    public bool TryHandle(MessageKind kind, ref MessageOrigin origin, ReadOnlySpan<byte> source)
+    /// <summary>The bytes added to the size of each held message, so that the limit of bytes also limits the number of tiny messages.</summary>
+    private const int HeldOverhead = 512;
+
+    private readonly Lock _gate = new();
+    private readonly LruCache<NodeInstance, LegacyInbox> _inboxes = new(DeliveryWindows.DefaultCapacity, static () => new LegacyInbox());
+    private long _heldBytes;
+
+    public bool TryHandle(MessageKind kind, in MessageOrigin origin, ReadOnlySpan<byte> source)
     {
         switch (kind)
         {
-            case MessageKind.Receipt or MessageKind.Reply:
-                if (!AnswerFields.TryRead(source, out var fields))
-                {
-                    return false;
-                }
-
-                if (fields.Address.Target == host.Self)
-                {
-                    pending.OnAnswer(origin.Sender, kind, fields, parts);
-                }
-
+            case MessageKind.Envelope when Envelope.TryRead(source, out var envelope):
+                OnEnvelope(origin, envelope, source);
                 return true;
-
-            case MessageKind.Cancel:
-                if (!DeliveryAddress.TryRead(source, out var address))
-                {
-                    return false;
-                }
-
+            case MessageKind.Receipt or MessageKind.Reply when AnswerFields.TryRead(source, out var fields):
+                OnAnswer(kind, origin.Sender, fields);
+                return true;
+            case MessageKind.Cancel when DeliveryAddress.TryRead(source, out var address):
                 if (address.Target == host.Self)
                 {
-                    invocation.Requests.Cancel(new RequestKey(origin.Sender, address.Sequence, IsInLane: false));
+                    intake.OnCancel(new RequestKey(origin.Sender, address.Sequence, IsInLane: false));
                 }
 
                 return true;
-
             default:
-                return true; // a message kind of a later version
+                return kind is not (MessageKind.Envelope or MessageKind.Receipt or MessageKind.Reply or MessageKind.Cancel); // else of a later version
         }
     }
 
-    public void OnEnvelope(ref MessageOrigin origin, in Envelope envelope)
+    /// <summary>Refuses the held messages. Call it after <see cref="MessageIntake.BeginStop"/>, from which time no message is held.</summary>
+    public void RefuseHeld()
     {
-        if (origin.Connection is null)
+        LegacyInbox[] inboxes;
+        lock (_gate)
+        {
+            inboxes = [.. _inboxes.Values];
+        }
+
+        Array.ForEach(inboxes, inbox => RefuseHeld(inbox, static _ => true, Refusal.Stopping));
+    }
+
+    private void OnAnswer(MessageKind kind, NodeInstance from, in AnswerFields fields)
+    {
+        var (mode, count) = kind == MessageKind.Reply ? (MessageMode.Request, 1) : (MessageMode.Reliable, fields.Count);
+        for (var i = 0; i < count && fields.Address.Target == host.Self; i++)
+        {
+            if (sender.FindAnswered(from, mode, fields.Address.Sequence + (ulong)i, fields.IsWrongGeneration) is { } call)
+            {
+                sender.OnAnswer(call, intake.ToAnswer(kind, fields, from), fields.IsWrongGeneration);
+            }
+        }
+    }
+
+    private void OnEnvelope(in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source)
+    {
+        var isForThisNode = envelope.Address.Target == host.Self;
+        if (origin.Connection is null || (isForThisNode && (origin.Sender.Id == host.Self.Id || origin.IsSenderGone)))
         {
             counters.CountDropped(); // reliable messages and requests are never sent as datagrams
             return;
         }
 
-        var answers = origin.Answers as AnswerOutbox ?? GetOutbox(origin.Sender, origin.Connection); // one for the whole packet
-        origin = origin with { Answers = answers };
-        if (envelope.Address.Target != host.Self)
+        List<AnswerPath> answers = []; // sent after the lock is released
+        if (isForThisNode)
         {
-            Refuse(answers, envelope, Refusal.WrongGeneration);
-        }
-        else if (origin.Sender.Id == host.Self.Id || origin.IsSenderGone)
-        {
-            counters.CountDropped();
+            var inbox = InboxOf(origin.Sender);
+            lock (inbox.Gate)
+            {
+                Accept(inbox, origin, envelope, source, answers);
+            }
         }
         else
         {
-            Accept(origin, answers, envelope);
+            intake.Refuse(WithAnswerPath(origin, inbox: null, answers), envelope, Refusal.WrongGeneration);
         }
+
+        answers.ForEach(static answer => answer.Send(mayDefer: false));
     }
 
-    private void Accept(in MessageOrigin origin, AnswerOutbox answers, in Envelope envelope)
+    private void Accept(LegacyInbox inbox, in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source, List<AnswerPath> answers)
     {
         var sequence = envelope.Address.Sequence;
-        var space = envelope.Mode == MessageMode.Reliable ? SequenceSpace.Reliable : SequenceSpace.Request;
-        var admission = windows.Admit(origin.Sender, space, sequence, out var outcome, out var error, out var order);
-        var isDispatched = admission == Admission.New && intake.TryAccept(origin, envelope, order?.KeyOf(origin.Sender), order);
-        if (order is not null && admission != Admission.New)
+        if (envelope.Mode == MessageMode.Request)
         {
-            dispatcher.AdvanceOldest(order, envelope.Address.Oldest);
-        }
-        else if (order is not null && !isDispatched)
-        {
-            dispatcher.RecordArrival(order, sequence, envelope.Address.Oldest);
+            if (DeliveryWindows.TryAdmit(inbox.Requests, sequence, counters)) // a duplicate gets no answer, because replies are not kept
+            {
+                _ = intake.TryAccept(WithAnswerPath(origin, inbox: null, answers), envelope);
+            }
+
+            return;
         }
 
-        switch (admission)
+        var (isLate, isNew) = (inbox.IsComplete(sequence), inbox.Messages.TryMark(sequence));
+        inbox.Advance(envelope.Address);
+        Release(inbox, sequence, answers);
+        if (isNew)
         {
-            case Admission.New:
-                break;
-            case Admission.Finished when space == SequenceSpace.Reliable:
-                counters.CountDuplicate();
-                answers.AddWithoutRecording(envelope.Mode, sequence, new Answer(outcome, error));
-                break;
-            case Admission.TooOld when space == SequenceSpace.Reliable:
-                Refuse(answers, envelope, Refusal.TooOld);
-                break;
-            case Admission.TooOld:
-                counters.CountDropped();
-                break;
-            default:
-                counters.CountDuplicate(); // nothing to resend: the handler is still running, or this is a request, and replies are not kept
-                break;
+            AcceptNew(inbox, WithAnswerPath(origin, inbox, answers), envelope, source, isLate);
+        }
+        else if (inbox.Messages.IsTooOld(sequence))
+        {
+            intake.Refuse(WithAnswerPath(origin, inbox: null, answers), envelope, Refusal.TooOld);
+        }
+        else
+        {
+            counters.CountDuplicate();
+            if (inbox.Recall(sequence) is { } known)
+            {
+                WithAnswerPath(origin, inbox: null, answers).Answers!.Add(envelope.Mode, sequence, known);
+            }
+        }
+
+        Release(inbox, ulong.MaxValue, answers);
+    }
+
+    private void AcceptNew(LegacyInbox inbox, in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source, bool isLate)
+    {
+        var sequence = envelope.Address.Sequence;
+        if (intake.IsStopping || !intake.IsOrdered(envelope) || (!isLate && inbox.IsComplete(sequence)))
+        {
+            _ = intake.TryAccept(origin, envelope);
+        }
+        else if (isLate)
+        {
+            // Its sender has abandoned it, and later messages may have been passed on. Handling it now would break the order.
+            intake.Refuse(origin, envelope, Refusal.Overloaded);
+        }
+        else if (Interlocked.Add(ref _heldBytes, source.Length + HeldOverhead) > options.HandlerBytes)
+        {
+            Interlocked.Add(ref _heldBytes, -(source.Length + HeldOverhead));
+            intake.Refuse(origin, envelope, Refusal.TargetBufferFull);
+        }
+        else
+        {
+            // The timer frees the memory if the sender has died.
+            var timer = host.TimeProvider.CreateTimer(
+                _ => RefuseHeld(inbox, held => held == sequence, Refusal.Expired), null, envelope.Timeout, Timeout.InfiniteTimeSpan);
+            inbox.Held.Add(sequence, new HeldMessage(origin, source.ToArray(), timer));
         }
     }
 
-    private void Refuse(AnswerOutbox answers, in Envelope envelope, string reason)
+    /// <summary>Passes on, in order, the held messages up to a number whose predecessors have all arrived.</summary>
+    private void Release(LegacyInbox inbox, ulong upTo, List<AnswerPath> answers)
     {
-        counters.CountRefused();
-        answers.AddWithoutRecording(envelope.Mode, envelope.Address.Sequence, Answer.Refused(reason));
+        while (inbox.Held.Count > 0 && inbox.Held.GetKeyAtIndex(0) is var first && first <= upTo && inbox.IsComplete(first))
+        {
+            var origin = TakeHeld(inbox, first, answers, out var envelope);
+            _ = intake.TryAccept(origin, envelope);
+        }
     }
 
-    /// <summary>Gets the outbox for answers to a sender. The outbox is cached on the connection.</summary>
-    private AnswerOutbox GetOutbox(NodeInstance sender, ITransportConnection connection)
+    private void RefuseHeld(LegacyInbox inbox, Func<ulong, bool> isRefused, string reason)
     {
-        if (connection.State is AnswerOutbox known && known.To == sender)
+        List<AnswerPath> answers = [];
+        lock (inbox.Gate)
         {
-            return known;
+            foreach (var sequence in inbox.Held.Keys.Where(isRefused).ToArray())
+            {
+                var origin = TakeHeld(inbox, sequence, answers, out var envelope);
+                intake.Refuse(origin, envelope, reason);
+            }
         }
 
-        var answers = new AnswerOutbox(host, windows, backgroundWork, sender, connection);
-        connection.State = answers;
-        return answers;
+        answers.ForEach(static answer => answer.Send(mayDefer: false));
+    }
+
+    private MessageOrigin TakeHeld(LegacyInbox inbox, ulong sequence, List<AnswerPath> answers, out Envelope envelope)
+    {
+        var held = inbox.Held[sequence];
+        inbox.Held.Remove(sequence);
+        held.Timer.Dispose();
+        Interlocked.Add(ref _heldBytes, -(held.Envelope.Length + HeldOverhead));
+        answers.Add(held.Origin.Answers!);
+        _ = Envelope.TryRead(held.Envelope, out envelope);
+        return held.Origin;
+    }
+
+    private LegacyInbox InboxOf(NodeInstance node)
+    {
+        lock (_gate)
+        {
+            return _inboxes.GetOrCreate(node);
+        }
+    }
+
+    private MessageOrigin WithAnswerPath(in MessageOrigin origin, LegacyInbox? inbox, List<AnswerPath> answers)
+    {
+        answers.Add(new LegacyAnswer(host, origin.Sender, origin.Connection!, inbox));
+        return origin with { Answers = answers[^1] };
     }
 }

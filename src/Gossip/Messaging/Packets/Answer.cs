@@ -7,6 +7,19 @@ namespace Gossip.Messaging;
 internal readonly record struct Answer(
     SendOutcome Outcome, string? Error = null, string? ErrorType = null, MessagePayload Reply = default, PartList Parts = default)
 {
+    public static Answer MemberLeft => new(SendOutcome.Left, "the member left, died or restarted");
+
+    /// <summary>The outcome of a call that was still pending when this node stopped.</summary>
+    public static Answer Stopped => new(SendOutcome.TimedOut, Refusal.Stopping);
+
+    public static Answer NoneWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"no answer within {timeout}");
+
+    public static Answer NoSlotWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"{Refusal.TooManyPending}; timed out after {timeout}");
+
+    public static Answer NoConnectionWithin(TimeSpan timeout) => new(SendOutcome.Unreachable, $"no connection within {timeout}");
+
+    public static Answer NoConnectionIn(int attempts) => new(SendOutcome.Unreachable, $"no connection in {attempts} attempts");
+
     public static Answer NoHandler(int type) => new(SendOutcome.NoHandler, $"no handler for message type {type}");
 
     public static Answer Refused(string reason) => new(SendOutcome.Refused, reason);
@@ -15,6 +28,9 @@ internal readonly record struct Answer(
         SendOutcome.Failed,
         MessageLimits.Truncate(UntrustedText.Clean(error.Message), MessageLimits.MaxErrorBytes),
         MessageLimits.Truncate(error.GetType().FullName ?? error.GetType().Name, MessageLimits.MaxErrorTypeBytes));
+
+    /// <summary>Gets the result of a send that had only this target.</summary>
+    public SendResult ToResult(NodeInstance target) => new([new TargetResult(target, Outcome, Error)]);
 }
 
 /// <summary>

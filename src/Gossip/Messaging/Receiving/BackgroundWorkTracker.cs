@@ -1,13 +1,15 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Counts background work that a stopping node must wait for: answers and frames that are being sent, and datagrams queued for inline handlers. Thread-safe.
+/// Counts work that a stopping node must wait for, such as frames that are being sent, and datagrams queued for inline handlers. Thread-safe.
 /// </summary>
 internal sealed class BackgroundWorkTracker
 {
     private readonly Lock _gate = new();
     private int _count;
     private TaskCompletionSource? _idle;
+
+    public int Count => Volatile.Read(ref _count);
 
     public void Begin()
     {

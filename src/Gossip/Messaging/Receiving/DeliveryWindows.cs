@@ -1,108 +1,57 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
-/// <summary>
-/// The kinds of traffic that a sender numbers separately, because a message of one kind can overtake messages of another kind.
-/// </summary>
+/// <summary>The kinds of best-effort traffic that a sender numbers separately, because a message of one kind can overtake messages of another kind.</summary>
 internal enum SequenceSpace
 {
     Datagram,
     Frame,
-    Reliable,
-    Request,
     Broadcast,
 }
 
 /// <summary>
-/// The duplicate-detection windows (<see cref="DeliveryWindow"/>) of all senders. At capacity, the least recently used window is evicted, so unknown senders
-/// cannot make memory grow without limit. The price is that a late duplicate from an evicted sender may be handled again.
+/// Detects duplicates of best-effort messages, like an anti-replay window (RFC 4303 §3.4.3). At capacity, the least recently used window is evicted, so unknown
+/// senders cannot make memory grow without limit. The price is that a late duplicate from an evicted sender may be handled again. Thread-safe.
 /// </summary>
-internal sealed class DeliveryWindows(int capacity = DeliveryWindows.DefaultCapacity)
+internal sealed class DeliveryWindows(MessagingCounters counters, int capacity = DeliveryWindows.DefaultCapacity)
 {
-    private const int DefaultCapacity = 8192;
+    /// <summary>The count of sequence numbers that a node remembers for each sender. Senders of version 0.1 rely on it.</summary>
+    public const int Size = 1024;
+
+    public const int DefaultCapacity = 8192;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(NodeInstance, SequenceSpace), LinkedListNode<Entry>> _windows = [];
-    private readonly LinkedList<Entry> _lru = new();
+    private readonly LruCache<Key, SequenceWindow> _windows = new(capacity, static () => new SequenceWindow(Size));
 
-    public int Count
+    /// <summary>Records the number of an arriving message. Returns false, and counts the message, if it is a duplicate or too old to tell.</summary>
+    public static bool TryAdmit(SequenceWindow window, ulong sequence, MessagingCounters counters)
     {
-        get
+        if (window.TryMark(sequence))
         {
-            lock (_gate)
-            {
-                return _windows.Count;
-            }
+            return true;
         }
+
+        if (window.IsTooOld(sequence))
+        {
+            counters.CountDropped();
+        }
+        else
+        {
+            counters.CountDuplicate();
+        }
+
+        return false;
     }
 
-    /// <summary>
-    /// Checks the sequence number of an arriving message. <paramref name="order"/> is the sender's <see cref="ArrivalOrder"/> for
-    /// <see cref="SequenceSpace.Reliable"/>, and otherwise null.
-    /// </summary>
-    public Admission Admit(NodeInstance sender, SequenceSpace space, ulong sequence, out SendOutcome outcome, out string? error, out ArrivalOrder? order)
-    {
-        lock (_gate)
-        {
-            var window = GetOrCreate((sender, space));
-            order = space == SequenceSpace.Reliable ? window.Order : null;
-            return window.Admit(sequence, out outcome, out error);
-        }
-    }
-
-    public void Finish(NodeInstance sender, SequenceSpace space, ulong sequence, SendOutcome outcome, string? error)
+    /// <inheritdoc cref="TryAdmit(SequenceWindow, ulong, MessagingCounters)"/>
+    public bool TryAdmit(NodeInstance sender, SequenceSpace space, ulong sequence)
     {
         lock (_gate)
         {
-            if (_windows.TryGetValue((sender, space), out var node))
-            {
-                node.Value.Window.Finish(sequence, outcome, error);
-            }
+            return TryAdmit(_windows.GetOrCreate(new Key(sender, space)), sequence, counters);
         }
     }
 
-    /// <summary>Records that reliable messages of one sender were handled.</summary>
-    public void FinishHandled(NodeInstance sender, ReadOnlySpan<ulong> sequences)
-    {
-        lock (_gate)
-        {
-            if (_windows.TryGetValue((sender, SequenceSpace.Reliable), out var node))
-            {
-                foreach (var sequence in sequences)
-                {
-                    node.Value.Window.Finish(sequence, SendOutcome.Handled, error: null);
-                }
-            }
-        }
-    }
-
-    private DeliveryWindow GetOrCreate((NodeInstance, SequenceSpace) key)
-    {
-        if (_lru.First is { } latest && latest.Value.Key == key)
-        {
-            return latest.Value.Window; // consecutive messages usually have the same sender
-        }
-
-        if (_windows.TryGetValue(key, out var node))
-        {
-            if (node != _lru.First)
-            {
-                _lru.Remove(node);
-                _lru.AddFirst(node);
-            }
-
-            return node.Value.Window;
-        }
-
-        if (_windows.Count == capacity)
-        {
-            _windows.Remove(_lru.Last!.Value.Key);
-            _lru.RemoveLast();
-        }
-
-        var window = new DeliveryWindow();
-        _windows.Add(key, _lru.AddFirst(new Entry(key, window)));
-        return window;
-    }
-
-    private readonly record struct Entry((NodeInstance, SequenceSpace) Key, DeliveryWindow Window);
+    private readonly record struct Key(NodeInstance Sender, SequenceSpace Space);
 }

@@ -11,8 +11,7 @@ internal readonly struct InboundMessage(
     long arrived,
     AnswerPath? answers,
     CancellationTokenSource? cancellation,
-    object? boxedSender = null,
-    ArrivalOrder? order = null)
+    object? boxedSender = null)
 {
     /// <summary>The handler that was registered when the message arrived.</summary>
     public HandlerEntry Handler { get; } = handler;
@@ -35,12 +34,6 @@ internal readonly struct InboundMessage(
 
     /// <summary>The ordering key. A handler gets messages with equal keys one after the other. Null for unordered messages.</summary>
     public object? Key { get; } = handler.IsOrdered ? handler.KeyOf(context, boxedSender) : null;
-
-    /// <summary>Restores the order of the sender's messages. Null except for reliable messages in the format of version 0.1.</summary>
-    public ArrivalOrder? Order { get; } = order;
-
-    /// <summary>The sequence number of the oldest reliable message for which the sender was still awaiting an answer when it sent this message.</summary>
-    public ulong Oldest { get; init; }
 
     public bool NeedsAnswer => Answers is not null;
 }

@@ -53,18 +53,22 @@ internal sealed class MessageIntake(
         return true;
     }
 
+    /// <summary>Whether the handler of a message needs its messages in order.</summary>
+    public bool IsOrdered(in Envelope envelope) => handlers.Find(envelope.Type, MessageVerb.Message) is { IsOrdered: true };
+
+    /// <summary>Refuses a message instead of queueing it.</summary>
+    public void Refuse(in MessageOrigin origin, in Envelope envelope, string reason) => Reject(origin, envelope, Answer.Refused(reason));
+
     /// <summary>Queues a message for its handler. Returns false when the message is refused or has no handler.</summary>
     /// <param name="origin">The sender, and the return path for the answer.</param>
     /// <param name="envelope">The message.</param>
     /// <param name="boxedSender">An already boxed copy of the sender to use as an ordering key, or null.</param>
-    /// <param name="order">Restores the order of the sender's messages if they can arrive out of order; otherwise null.</param>
-    public bool TryAccept(in MessageOrigin origin, in Envelope envelope, object? boxedSender = null, ArrivalOrder? order = null)
+    public bool TryAccept(in MessageOrigin origin, in Envelope envelope, object? boxedSender = null)
     {
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         var handler = handlers.Find(envelope.Type, verb);
         if (GetRejection(envelope, handler) is { } answer)
         {
-            parts.Drop(origin.Sender, envelope.Parts);
             Reject(origin, envelope, answer);
             return false;
         }
@@ -73,7 +77,7 @@ internal sealed class MessageIntake(
         var targetDispatcher = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary ? libraryDispatcher : dispatcher;
         if (!TryReadPayload(origin.Sender, envelope, targetDispatcher, handler!, out var payload, out var refusal))
         {
-            Reject(origin, envelope, Answer.Refused(refusal));
+            Refuse(origin, envelope, refusal);
             return false;
         }
 
@@ -93,10 +97,7 @@ internal sealed class MessageIntake(
             ? invocation.Requests.Open(new RequestKey(origin.Sender, context.Id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
             : null;
         var message = new InboundMessage(
-            handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation, boxedSender, order)
-        {
-            Oldest = envelope.Address.Oldest,
-        };
+            handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation, boxedSender);
         if (targetDispatcher.TryEnqueue(message))
         {
             if (targetDispatcher == dispatcher)
@@ -122,7 +123,7 @@ internal sealed class MessageIntake(
         : null;
 
     /// <summary>Cancels the handler of a request whose sender has stopped waiting.</summary>
-    public void OnCancel(NodeInstance sender, ulong sequence) => invocation.Requests.Cancel(new RequestKey(sender, sequence, IsInLane: true));
+    public void OnCancel(in RequestKey request) => invocation.Requests.Cancel(request);
 
     /// <summary>
     /// Reads the acknowledgement or reply for a message that this node sent. A large reply is combined with its parts, which arrived earlier.
@@ -167,18 +168,13 @@ internal sealed class MessageIntake(
             refusal = GetOverloadReason(targetDispatcher, handler, requiredBytes);
         }
 
-        if (refusal is null)
-        {
-            return formats.TryDecode(envelope.Codec, envelope.Compression, envelope.Payload, reassembled, out payload, out refusal);
-        }
-
-        parts.Drop(sender, envelope.Parts);
-        return false;
+        return refusal is null && formats.TryDecode(envelope.Codec, envelope.Compression, envelope.Payload, reassembled, out payload, out refusal);
     }
 
     /// <summary>Answers a message that reaches no handler.</summary>
     private void Reject(in MessageOrigin origin, in Envelope envelope, in Answer answer)
     {
+        parts.Drop(origin.Sender, envelope.Parts);
         if (envelope.Mode == MessageMode.BestEffort)
         {
             counters.CountDropped();

@@ -6,18 +6,14 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Reads received packets, and routes their content. Reliable messages, requests and answers go to <see cref="LaneTable"/>, or to
-/// <see cref="LegacyReceiver"/> if they have the format of version 0.1. Best-effort messages are checked for duplicates here. This class runs on the threads
+/// <see cref="IFallbackReceiver"/> if they are not in a lane. Best-effort messages are checked for duplicates here. This class runs on the threads
 /// that read from the network, so it never blocks and never throws on bad input.
 /// </summary>
 internal sealed class MessageReceiver(
-    INodeContext host,
-    LaneTable lanes,
-    DatagramInbox datagrams,
-    LegacyReceiver legacy,
-    DeliveryWindows windows,
-    MessageIntake intake,
-    MessagingCounters counters)
+    INodeContext host, LaneTable lanes, DatagramInbox datagrams, IFallbackReceiver fallback, MessageIntake intake, MessagingCounters counters)
 {
+    private readonly DeliveryWindows _windows = new(counters);
+
     public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
         if (header.Kind != PacketKind.Data || header.ClusterHash != host.ClusterHash || packet.Length < PacketHeader.Size)
@@ -26,8 +22,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        var origin =
-            new MessageOrigin(header.Sender, host.TimeProvider.GetTimestamp(), connection, Answers: null, PendingDeliveries.IsGone(host.View, header.Sender));
+        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetTimestamp(), connection, Answers: null, host.View.IsGone(header.Sender));
         var body = packet[PacketHeader.Size..];
         var reader = new WireReader(body);
         while (reader.Next())
@@ -49,13 +44,11 @@ internal sealed class MessageReceiver(
                 break;
             }
 
-            if (!TryHandle((MessageKind)reader.Field, ref origin, reader.Bytes))
+            if (!TryHandle((MessageKind)reader.Field, origin, reader.Bytes))
             {
                 intake.OnMalformed((MessageKind)reader.Field, header.Sender);
             }
         }
-
-        origin.Answers?.Send(mayDefer: false); // sends the answers for messages that reached no handler
     }
 
     /// <summary>Handles a broadcast that arrived by gossip.</summary>
@@ -82,23 +75,14 @@ internal sealed class MessageReceiver(
         }
     }
 
-    private bool TryHandle(MessageKind kind, ref MessageOrigin origin, ReadOnlySpan<byte> source)
+    private bool TryHandle(MessageKind kind, in MessageOrigin origin, ReadOnlySpan<byte> source)
     {
-        if (kind != MessageKind.Envelope)
+        if (kind != MessageKind.Envelope || !Envelope.TryRead(source, out var envelope) || envelope.Mode != MessageMode.BestEffort)
         {
-            return legacy.TryHandle(kind, ref origin, source);
+            return fallback.TryHandle(kind, origin, source);
         }
 
-        if (!Envelope.TryRead(source, out var envelope))
-        {
-            return false;
-        }
-
-        if (envelope.Mode != MessageMode.BestEffort)
-        {
-            legacy.OnEnvelope(ref origin, envelope);
-        }
-        else if (envelope.Address.Target != host.Self)
+        if (envelope.Address.Target != host.Self)
         {
             counters.CountDropped();
         }
@@ -133,16 +117,6 @@ internal sealed class MessageReceiver(
             return false;
         }
 
-        switch (windows.Admit(sender, space, sequence, out _, out _, out _))
-        {
-            case Admission.New:
-                return true;
-            case Admission.TooOld:
-                counters.CountDropped();
-                return false;
-            default:
-                counters.CountDuplicate();
-                return false;
-        }
+        return _windows.TryAdmit(sender, space, sequence);
     }
 }

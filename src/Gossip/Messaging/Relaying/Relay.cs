@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -14,7 +15,7 @@ internal delegate void LostPacket(ReadOnlySpan<byte> packet);
 
 /// <summary>
 /// Relays packets between members that cannot reach each other. The sender passes its packet to a third member. That member forwards the packet unchanged, or
-/// returns it if the target is unreachable or the <see cref="RelayBudget"/> is used up. A packet passes through at most one relaying member. The target
+/// returns it if the target is unreachable or its budget for this second is used up. A packet passes through at most one relaying member. The target
 /// handles a relayed packet like a packet that arrived directly, so duplicate detection covers both paths.
 /// </summary>
 internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCounters counters, RelayedPacket onRelayed, LostPacket onLost)
@@ -22,7 +23,13 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
     /// <summary>The maximum number of targets whose relaying member is remembered. A forgotten route is discovered again.</summary>
     private const int MaxRoutes = 1024;
 
-    private readonly RelayBudget _budget = new(bytesPerSecond, host.TimeProvider);
+    /// <summary>A limit of bytes alone is not enough, because each packet has a fixed cost, however small it is.</summary>
+    private const int MaxPacketsPerSecond = 4096;
+
+    private readonly Lock _budgetGate = new();
+    private readonly PumpClock _clock = new(host.TimeProvider);
+    private readonly RateLimiter _packets = RateLimiter.FixedWindow(MaxPacketsPerSecond, TimeSpan.FromSeconds(1));
+    private readonly RateLimiter _bytes = RateLimiter.FixedWindow(bytesPerSecond, TimeSpan.FromSeconds(1));
     private readonly ConcurrentDictionary<NodeId, NodeId> _routes = new(); // for each node, the member that last relayed a packet from it
     private int _roundRobinIndex;
 
@@ -120,7 +127,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
 
     private bool TryForward(in RelayFrame frame)
     {
-        if (frame.Target == host.Self || !IsPresent(frame.Target) || !_budget.TryTake(frame.Packet.Length)
+        if (frame.Target == host.Self || !IsPresent(frame.Target) || !TryTakeBudget(frame.Packet.Length)
             || !TrySend(host.View.Find(frame.Target.Id)!, MessageKind.Relayed, frame.Target, frame.Packet))
         {
             return false;
@@ -128,6 +135,15 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
 
         counters.CountRelayed();
         return true;
+    }
+
+    private bool TryTakeBudget(int size)
+    {
+        lock (_budgetGate)
+        {
+            var now = _clock.Ticks;
+            return _packets.Has(1, now) && _bytes.TryTake(size, now) && _packets.TryTake(1, now);
+        }
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ namespace Gossip.Messaging;
 internal sealed class BestEffortSender(
     INodeContext host,
     LaneTable lanes,
-    PendingDeliveries pending,
+    BestEffortNumbers numbers,
     EnvelopeTransmitter transmitter,
     PayloadCompression compression,
     MessagingCounters counters,
@@ -99,7 +99,7 @@ internal sealed class BestEffortSender(
         try
         {
             var content = options.MayCompress ? compression.CompressForAll(payload) : payload;
-            var envelope = Envelope.EncodeBroadcast(pending.NextBroadcastSequence(), type, content, host.TimeProvider.GetUtcNow(), options.Headers);
+            var envelope = Envelope.EncodeBroadcast(numbers.NextBroadcast(), type, content, host.TimeProvider.GetUtcNow(), options.Headers);
             if (!await host.Broadcasts.TryBroadcastAsync(envelope, wait.Token).ConfigureAwait(false))
             {
                 return null;
@@ -126,7 +126,7 @@ internal sealed class BestEffortSender(
         {
             null => new ValueTask<SendResult>(sent!),
             { Outcome: SendOutcome.TimedOut } => WaitAsync(SendFrameAsync(recipient, address, body, options, cancellationToken)),
-            { } answer => new ValueTask<SendResult>(new SendResult([new TargetResult(recipient.Instance, answer.Outcome, answer.Error)])),
+            { } answer => new ValueTask<SendResult>(answer.ToResult(recipient.Instance)),
         };
 
         static async ValueTask<SendResult> WaitAsync(Task<TargetResult> sending) => new([await sending.ConfigureAwait(false)]);
@@ -152,7 +152,7 @@ internal sealed class BestEffortSender(
         }
 
         var isDatagram = transmitter.FitsDatagram(recipient.Member, body.Length);
-        if (!pending.TryAssignSequence(recipient.Instance, isDatagram ? SequenceSpace.Datagram : SequenceSpace.Frame, out var sequence, out sent))
+        if (!numbers.TryTakeNext(recipient.Instance, isDatagram, out var sequence, out sent))
         {
             return new Answer(SendOutcome.Left, "the member has restarted");
         }

@@ -10,7 +10,7 @@ namespace Gossip.Messaging;
 internal sealed class MessageSender(
     INodeContext host,
     LaneTable lanes,
-    LegacySender legacy,
+    IFallbackSender fallback,
     PayloadCompression compression,
     BestEffortSender bestEffort,
     PartSender parts,
@@ -158,7 +158,7 @@ internal sealed class MessageSender(
         var isLibraryRequest = type < MessageTypeNumber.FirstLibrary;
         return lanes.Find(recipient) is { } peer
             ? peer.RequestAsync(message, new LaneRequest(timeout) { IsLibraryRequest = isLibraryRequest }, cancellationToken)
-            : legacy.RequestAsync(recipient, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, timeout, isLibraryRequest, cancellationToken);
+            : fallback.RequestAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, timeout, isLibraryRequest, cancellationToken);
     }
 
     /// <summary>Sends an idempotent request to one node, and retries until it is answered or times out, even across restarts of that node.</summary>
@@ -201,12 +201,12 @@ internal sealed class MessageSender(
     {
         if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
-            return new ValueTask<SendResult>(new SendResult([new TargetResult(recipient.Instance, refusal.Outcome, refusal.Error)]));
+            return new ValueTask<SendResult>(refusal.ToResult(recipient.Instance));
         }
 
         return lanes.Find(recipient) is { } peer
             ? peer.SendAsync(message, timeout, options.WhenFull, options.FailsFast, cancellationToken)
-            : legacy.SendAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
+            : fallback.SendAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
     }
 
     private async ValueTask<SendResult> SendTracedAsync(

@@ -6,6 +6,12 @@ internal static class RetrySchedule
     /// <summary>The longest interval, not counting the transmission time of a large message.</summary>
     public static readonly TimeSpan Max = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// The number of failed transmissions after which a call with <see cref="PendingCall.FailsFast"/> fails. These attempts take a few tenths of a second,
+    /// which is enough time to replace a broken connection.
+    /// </summary>
+    public const int FailFastAttempts = 4;
+
     private const int MaxDoublings = 8;
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed class NetworkGate(IEnumerable<string> networks, TimeProvider tim
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly NetworkRange[] _ranges = [.. networks.Select(NetworkRange.Parse)];
-    private readonly LogLimit _warningLimit = new(time, WarningInterval);
+    private readonly Throttle _warningLimit = new(time, WarningInterval);
     private Counter _refused;
 
     /// <summary>Tests whether a source address is accepted. Null if all addresses are accepted.</summary>

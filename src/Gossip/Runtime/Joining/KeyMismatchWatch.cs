@@ -9,7 +9,7 @@ internal sealed class KeyMismatchWatch(Action<NodeEndpoint> onMismatch, TimeProv
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
-    private readonly LogLimit _warningLimit = new(time, WarningInterval);
+    private readonly Throttle _warningLimit = new(time, WarningInterval);
 
     public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId)
     {

@@ -92,18 +92,6 @@ public sealed class WantedBroadcastsTests
         Assert.Equal((0, long.MaxValue), (_wanted.Count, _wanted.NextDeadline));
     }
 
-    [Fact]
-    public void Answer_budget_allows_a_burst_and_then_a_fixed_rate()
-    {
-        var budget = new AnswerBudget(burst: 100, bytesPerSecond: 10);
-        Assert.True(budget.TryTake(60, 0));
-        Assert.False(budget.TryTake(50, 0));
-        Assert.True(budget.TryTake(50, TimeSpan.TicksPerSecond));
-        Assert.False(budget.TryTake(1, TimeSpan.TicksPerSecond));
-        Assert.False(budget.TryTake(101, 1000 * TimeSpan.TicksPerSecond));
-        Assert.True(budget.TryTake(100, 1000 * TimeSpan.TicksPerSecond));
-    }
-
     private void Note(ulong sequence, char holder, bool isLarge = false) =>
         _wanted.Add(TestNodes.Instance('a'), sequence, TestNodes.Id(holder), isLarge, isOffered: false, _now);
 

@@ -137,28 +137,12 @@ public class HandlerOptionsTests
         cluster.Network.Cut = (_, _, packet) => packet.AsSpan().IndexOf("lost"u8) >= 0;
         var lost = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("lost"), new SendOptions { Timeout = TimeSpan.FromSeconds(3) }, Token).AsTask();
         var next = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("next"), Patient, Token).AsTask();
-        await cluster.RunUntil(() => b.Messages.Counters.Received == 1);
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && !b.Messages.IsBusy);
         Assert.Empty(handled);
 
         Assert.Equal(SendOutcome.TimedOut, (await cluster.Run(lost)).Targets[0].Outcome);
         Assert.True((await cluster.Run(next)).Succeeded);
         Assert.Equal(["next"], handled);
-    }
-
-    [Fact]
-    public async Task Held_message_expires_when_the_missing_one_never_arrives()
-    {
-        var cluster = TestCluster.Of(2, hasLanes: false); // with lanes a later message does not arrive before
-        var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
-        var handled = new ConcurrentQueue<string>();
-        using var handler = b.Messages.Handle(Type, Note(handled), BySender);
-        cluster.Network.Cut = (_, _, packet) => packet.AsSpan().IndexOf("lost"u8) >= 0;
-        var sends = new[] { "lost", "next" }.Select(text => Send(a, b, MessagePayload.FromText(text))).ToArray();
-        await cluster.RunUntil(() => b.Messages.Counters.Received == 1);
-        cluster.Network.Cut = (from, _, _) => from == a;
-        await cluster.Run(Task.WhenAll(sends));
-        await cluster.Run(b.Messages.DrainAsync(CancellationToken.None)); // ends, for nothing waits
-        Assert.Empty(handled);
     }
 
     [Fact]

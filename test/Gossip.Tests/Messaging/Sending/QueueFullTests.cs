@@ -12,6 +12,8 @@ public class QueueFullTests
     private static readonly MessagePayload Large = MessagePayload.FromBytes(new byte[3000]); // travels in a frame
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
+    protected virtual bool HasLanes => true;
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -120,9 +122,9 @@ public class QueueFullTests
     }
 
     /// <summary>Two nodes, between which no frame is taken, and one of which may have two unfinished messages.</summary>
-    private static (TestCluster Cluster, TestNode A, TestNode B) Full()
+    private (TestCluster Cluster, TestNode A, TestNode B) Full()
     {
-        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = 2, SendQueue = 2 });
+        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = 2, SendQueue = 2 }, hasLanes: HasLanes);
         cluster.Network.Faults = new Faults { Full = 1 };
         return (cluster, cluster.Nodes[0], cluster.Nodes[1]);
     }

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -18,7 +19,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     /// <summary>The bytes reserved for the age, field keys and lengths around a broadcast in an answer.</summary>
     private const int FramingOverhead = 32;
 
-    private readonly AnswerBudget _budget = new(BroadcastLimits.AnswerBurst, BroadcastLimits.AnswerBytesPerSecond);
+    private readonly RateLimiter _budget = new(BroadcastLimits.AnswerBurst, BroadcastLimits.AnswerBytesPerSecond, TimeSpan.FromSeconds(1), isGradual: true);
     private int _bytes;
     private int _datagrams;
 

@@ -11,13 +11,16 @@ internal static class BroadcastLimits
 
     /// <summary>
     /// The maximum number of broadcasts kept per origin (sending node). The messaging layer detects duplicates by remembering each sender's last 1024 message
-    /// numbers (<c>DeliveryWindow</c>), and this limit is half of that.
+    /// numbers (<c>DeliveryWindows</c>), and this limit is half of that.
     /// </summary>
     /// <remarks>
     /// The other half allows for message numbers that were used up by abandoned sends. A receiver can therefore always tell whether it has already handled
     /// a repaired broadcast.
     /// </remarks>
     public const int PerOrigin = 512;
+
+    /// <summary>The count of sequence numbers that are remembered per origin, so that no broadcast is delivered twice.</summary>
+    public const int SeenPerOrigin = 4096;
 
     /// <summary>
     /// The maximum number of broadcasts kept in total. The bookkeeping for a small broadcast takes more memory than its content, so a limit in bytes is not

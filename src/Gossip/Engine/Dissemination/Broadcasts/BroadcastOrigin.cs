@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>One broadcast that is kept for members that missed it.</summary>
@@ -31,7 +33,7 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
 
     public NodeInstance Instance { get; } = instance;
 
-    public SequenceWindow Seen { get; } = new();
+    public SequenceWindow Seen { get; } = new(BroadcastLimits.SeenPerOrigin);
 
     /// <summary>The number of kept broadcasts.</summary>
     public int Count { get; private set; }

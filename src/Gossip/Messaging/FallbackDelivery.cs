@@ -1,0 +1,19 @@
+using Gossip.Wire;
+
+namespace Gossip.Messaging;
+
+/// <summary>Sends reliable messages and requests to nodes for which <see cref="LaneTable.Find"/> has no lane. The bodies are encoded envelopes.</summary>
+internal interface IFallbackSender
+{
+    ValueTask<SendResult> SendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken);
+
+    ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
+        NodeInstance to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isLibraryRequest, CancellationToken cancellationToken);
+}
+
+/// <summary>Receives the reliable messages, requests, answers and cancellations that arrive outside of lanes.</summary>
+internal interface IFallbackReceiver
+{
+    /// <summary>Handles one of them. Returns false when it is malformed.</summary>
+    bool TryHandle(MessageKind kind, in MessageOrigin origin, ReadOnlySpan<byte> source);
+}

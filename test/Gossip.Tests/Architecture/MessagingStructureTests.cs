@@ -1,0 +1,32 @@
+using Gossip.Tests.Wire;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Xunit;
+
+namespace Gossip.Tests.Architecture;
+
+public sealed class MessagingStructureTests
+{
+    private static readonly string Source = Path.Combine(RepositoryFile.Folder, "src", "Gossip");
+
+    /// <summary>The adapter for version 0.1 can be deleted by changing one file: the one that builds messaging.</summary>
+    [Fact]
+    public void Only_the_composition_names_the_adapter_for_the_old_protocol()
+    {
+        var adapter = Files("Messaging", "Legacy");
+        var types = adapter.SelectMany(static file => Parse(file).DescendantNodes().OfType<BaseTypeDeclarationSyntax>()).Select(static type => type.Identifier.Text).ToArray();
+        var others = Files().Except(adapter).Select(static file => (Name: Path.GetFileName(file), Text: File.ReadAllText(file))).ToArray();
+
+        var composition = Assert.Single(others, static file => file.Text.Contains("new MessageReceiver(", StringComparison.Ordinal));
+        Assert.Equal([composition.Name], others.Where(file => types.Any(type => file.Text.Contains(type, StringComparison.Ordinal))).Select(static file => file.Name));
+    }
+
+    private static string[] Files(params string[] folders) =>
+    [
+        .. Directory.EnumerateFiles(Path.Combine([Source, .. folders]), "*.cs", SearchOption.AllDirectories)
+            .Where(static path => Path.GetRelativePath(Source, path).Split(Path.DirectorySeparatorChar)[0] is not ("obj" or "bin")),
+    ];
+
+    private static SyntaxNode Parse(string file) => CSharpSyntaxTree.ParseText(File.ReadAllText(file)).GetRoot();
+}
