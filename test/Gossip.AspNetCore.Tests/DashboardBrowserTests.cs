@@ -46,7 +46,7 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
     public async Task Page_shows_members_deaths_locks_and_voters_live()
     {
         await LaunchAsync();
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c", "d", "e", "f"], static options => options.Tags.Add(options.NodeId is "a" or "b" ? "web" : "worker"), cancellationToken: Cancel);
+        await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c", "d", "e", Markup + "f"], static options => options.Tags.Add(options.NodeId is "a" or "b" ? "web" : "worker"), cancellationToken: Cancel);
         await cluster["a"].UpdateAsync(static update => update.AddTag(Markup), Cancel);
         await using var held = await cluster.RunAsync(cluster["b"].Locks.AcquireAsync("nightly-import", cancellationToken: Cancel), Cancel);
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
@@ -54,7 +54,8 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
 
         await Assertions.Expect(page.Locator("#alive")).ToHaveTextAsync("6 alive");
         await Assertions.Expect(page.Locator("#rows")).ToContainTextAsync(Markup);
-        await Assertions.Expect(page.Locator("#locks")).ToContainTextAsync("nightly-import");
+        await Assertions.Expect(page.Locator("#locks")).ToHaveTextAsync("nightly-importb");
+        await Assertions.Expect(page.Locator("#rows .name")).ToHaveTextAsync([Markup + "f", "a", "b", "c", "d", "e"]);
         await Assertions.Expect(page.Locator("#voters li")).ToHaveCountAsync(3);
 
         await cluster.KillAsync("e");
@@ -95,6 +96,7 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
     {
         var random = new Random(members + tick);
         string Address(int index) => string.Create(CultureInfo.InvariantCulture, $"10.0.{index / 100}.{10 + (index % 100)}:11511");
+        string Name(int index) => string.Create(CultureInfo.InvariantCulture, $"{(index % 3 == 0 ? "web" : "worker")}-{index + 1}");
         string Id(int index) => string.Create(CultureInfo.InvariantCulture, $"{(index + 1) * 7919:x8}-0000-4000-8000-000000000000");
         string Condition(int index) => index == members - 2 ? "Dead" : index == members / 2 ? "Suspect" : "Alive";
         return JsonSerializer.Serialize(new
@@ -105,18 +107,19 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
             members = Enumerable.Range(0, members).Select(index => new
             {
                 id = Id(index),
+                name = Name(index),
                 address = Address(index),
                 state = Condition(index),
                 isLocal = index == 0,
                 version = "2.4.1",
                 tags = index % 3 == 0 ? new[] { "web", "eu-west" } : ["worker", "eu-west", index % 2 == 0 ? "gpu" : "cpu"],
-                why = Condition(index) == "Dead" ? new[] { "14:02:11.204 did not answer a direct probe (9a1b22c0)", "14:02:11.206 refused a TCP connection (9a1b22c0)", "14:02:12.410 did not refute in time and was declared dead (9a1b22c0)" } : [],
+                why = Condition(index) == "Dead" ? new[] { "14:02:11.204 did not answer a direct probe (web-1)", "14:02:11.206 refused a TCP connection (web-1)", "14:02:12.410 did not refute in time and was declared dead (web-1)" } : [],
                 activity = Condition(index) == "Dead" ? null : new { messagesSent = (tick * 180) + (index * tick * 7), messagesReceived = (tick * 160) + (index * tick * 9) + (int)(600 * Math.Sin(tick / 6.0)) + random.Next(90) },
                 probed = Condition(index) == "Dead" ? null : Id((index + 1 + random.Next(members - 1)) % members),
                 roundTrip = index == 3 ? (double?)null : 0.3 + random.NextDouble(),
             }),
-            table = new { hasQuorum = true, version = 4211, diagnosis = "", voters = Enumerable.Range(0, 3).Select(index => new { id = Id(index), address = Address(index), state = "Serving", isDurable = true }) },
-            locks = new[] { new { name = "nightly-import", id = Id(1), address = Address(1), token = 17, isShared = false }, new { name = "leader/billing", id = Id(4), address = Address(4), token = 12, isShared = false } },
+            table = new { hasQuorum = true, version = 4211, diagnosis = "", voters = Enumerable.Range(0, 3).Select(index => new { id = Id(index), name = Name(index), address = Address(index), state = "Serving", isDurable = true }) },
+            locks = new[] { new { name = "nightly-import", id = Id(1), holder = Name(1), address = Address(1), token = 17, isShared = false }, new { name = "leader/billing", id = Id(4), holder = Name(4), address = Address(4), token = 12, isShared = false } },
         });
     }
 

@@ -124,11 +124,13 @@ public sealed class DashboardTests
         Assert.NotNull(cluster["a"].View.Find(cluster.IdOf("b")));
         Assert.Equal(HttpStatusCode.NoContent, await ForgetAsync(changing, "X-Gossip-Dashboard"));
         Assert.Equal(HttpStatusCode.Conflict, await ForgetAsync(changing, "X-Gossip-Dashboard", "a")); // alive
+        Assert.Equal(HttpStatusCode.Conflict, await ForgetAsync(changing, "X-Gossip-Dashboard", "a", byName: true));
+        Assert.Equal(HttpStatusCode.BadRequest, await ForgetAsync(changing, "X-Gossip-Dashboard", "unknown", byName: true));
 
-        async Task<HttpStatusCode> ForgetAsync(WebApplication application, string header, string name = "b")
+        async Task<HttpStatusCode> ForgetAsync(WebApplication application, string header, string name = "b", bool byName = false)
         {
             using var client = new HttpClient();
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"{application.Urls.First()}/cluster/forget/{cluster.IdOf(name)}");
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{application.Urls.First()}/cluster/forget/{(byName ? name : cluster.IdOf(name))}");
             request.Headers.Add(header, "1");
             using var response = await client.SendAsync(request, Cancel);
             return response.StatusCode;

@@ -44,7 +44,7 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         Assert.True(application.View.Local.Metadata.TryGet("load", out long load) && load == 7);
         await cluster.First.WaitForViewAsync(view => view.Find(application.Id)!.Metadata.TryGet("load", out long load) && load == 7, Token).InTime();
         var shown = await cluster.RunAsync("meta", "get", "load");
-        Assert.Contains($"{application.Id.Prefix}  7 ", shown.Output, StringComparison.Ordinal);
+        Assert.Contains($"{application.View.Local.Name}  7 ", shown.Output, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Success, (await cluster.RunAsync("meta", "delete", "load", "--node", application.Id.Prefix)).ExitCode);
         Assert.DoesNotContain("load", application.View.Local.Metadata);
         var tooLong = await cluster.RunAsync("tags", "add", new string('x', 257), "--node", application.Id.Prefix);
@@ -68,7 +68,7 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
             var result = await new ToolRun(["members", "--config", file]).EndAsync();
 
             Assert.Equal((ExitCode.Success, ""), (result.ExitCode, result.Error));
-            Assert.Contains(cluster.First.Id.Prefix, result.Output, StringComparison.Ordinal);
+            Assert.Contains(cluster.First.View.Local.Name, result.Output, StringComparison.Ordinal);
         }
         finally
         {

@@ -32,8 +32,8 @@ public sealed class CoordinationTests(ToolCluster cluster) : IClassFixture<ToolC
     public async Task Lock_is_held_while_a_command_runs()
     {
         var held = await cluster.First.Locks.AcquireAsync("import", cancellationToken: Token);
-        Assert.Contains(cluster.First.Id.Prefix, (await cluster.RunAsync("lock")).Output, StringComparison.Ordinal);
-        Assert.Contains(cluster.First.Id.Prefix, (await cluster.RunAsync("leader", "import")).Output, StringComparison.Ordinal);
+        Assert.Contains(cluster.First.View.Local.Name, (await cluster.RunAsync("lock")).Output, StringComparison.Ordinal);
+        Assert.Contains(cluster.First.View.Local.Name, (await cluster.RunAsync("leader", "import")).Output, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Failed, (await cluster.RunAsync("lock", "import", "--wait", "1ms", "--", "dotnet", "--version")).ExitCode);
 
         await held.ReleaseAsync();

@@ -16,7 +16,7 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
         var lines = result.Output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(3, lines.Length);
         Assert.StartsWith("NODE ", lines[0], StringComparison.Ordinal);
-        Assert.Contains(lines, line => line.StartsWith(cluster.First.Id.Prefix, StringComparison.Ordinal) && line.Contains("Alive  web ", StringComparison.Ordinal) && line.EndsWith("zone=a", StringComparison.Ordinal));
+        Assert.Contains(lines, line => line.StartsWith(cluster.First.View.Local.Name, StringComparison.Ordinal) && line.Contains("Alive  web ", StringComparison.Ordinal) && line.EndsWith("zone=a", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
     public async Task Watch_shows_a_new_tag_until_it_is_interrupted()
     {
         var run = cluster.Start("members", "--watch");
-        await run.ShowsAsync(cluster.First.Id.Prefix);
+        await run.ShowsAsync(cluster.First.View.Local.Name);
         await cluster.First.AddTagAsync("late\e[31m", Token);
         await run.ShowsAsync("late?[31m"); // no terminal obeys it
 

@@ -49,7 +49,7 @@ public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluste
         using var one = cluster.First.Messages.HandleRequest(_number, static (context, _) => ValueTask.FromResult(MessagePayload.FromText(context.ReadText() + "!")));
         using var other = cluster.Second.Messages.HandleRequest(_number, static (_, _) => throw new InvalidOperationException("no tea"));
 
-        Assert.Equal($"{cluster.First.Id.Prefix}  tea!{Environment.NewLine}", (await cluster.RunAsync("request", Type, "tea", "--tag", "web")).Output);
+        Assert.Equal($"{cluster.First.View.Local.Name}  tea!{Environment.NewLine}", (await cluster.RunAsync("request", Type, "tea", "--tag", "web")).Output);
         var all = await cluster.RunAsync("request", Type, "tea", "--all");
         Assert.Equal(ExitCode.Failed, all.ExitCode);
         Assert.Contains("no tea", all.Output, StringComparison.Ordinal);

@@ -30,7 +30,7 @@ public sealed class RecoveryTests
             await third.RuntimeOrNull!.DisposeAsync();
             await cluster.First.WaitForViewAsync(view => view.Find(third.Id)!.State == MemberState.Dead, Token).InTime();
 
-            var removed = await cluster.RunAsync("table", "remove", third.Id.Prefix);
+            var removed = await cluster.RunAsync("table", "remove", third.View.Local.Name);
 
             Assert.True(serving.ExitCode == ExitCode.Failed, serving.ToString());
             Assert.True(removed.ExitCode == ExitCode.Success, removed.ToString());
@@ -66,7 +66,7 @@ public sealed class RecoveryTests
 
         var survey = await new ToolRun(["table", "recover", "--timeout", "1m", .. place]).EndAsync();
         Assert.True(survey.ExitCode == ExitCode.Success, survey.ToString());
-        Assert.Contains(cluster.Second.Id.Prefix, survey.Output, StringComparison.Ordinal);
+        Assert.Contains(cluster.Second.View.Local.Name, survey.Output, StringComparison.Ordinal);
         Assert.Equal(2, cluster.Second.View.Members.Length); // without --yes the tool is no member
 
         // In a shell whose own member does not vote.

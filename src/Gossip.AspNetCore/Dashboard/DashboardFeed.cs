@@ -131,7 +131,7 @@ internal sealed class DashboardFeed(Func<GossipNode> getNode, GossipDashboardOpt
         try
         {
             return [.. (await source.Locks.ListAsync(cancellationToken: cancellationToken).ConfigureAwait(false)).Select(static held =>
-                new DashboardLock(held.Name, DashboardJson.FormatId(held.Node.Id), held.Address, held.Token, held.IsShared))];
+                new DashboardLock(held.Name, DashboardJson.FormatId(held.Node.Id), held.Node.Id.DisplayName, held.Address, held.Token, held.IsShared))];
         }
         catch (CoordinationUnavailableException)
         {

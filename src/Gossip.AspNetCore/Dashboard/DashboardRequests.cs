@@ -71,13 +71,15 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
             return;
         }
 
-        if (!context.Request.Headers.ContainsKey(CsrfHeader) || !NodeId.TryParse(context.Request.RouteValues["id"] as string, null, out var id))
+        var (node, text) = (services.GetRequiredService<GossipNode>(), context.Request.RouteValues["id"] as string ?? "");
+        var id = NodeId.TryParse(text, null, out var parsed) ? parsed : node.View.FindByName(text)?.Id ?? default;
+        if (!context.Request.Headers.ContainsKey(CsrfHeader) || id.IsNone)
         {
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
             return;
         }
 
-        var isForgotten = await services.GetRequiredService<GossipNode>().ForgetAsync(id, context.RequestAborted).ConfigureAwait(false);
+        var isForgotten = await node.ForgetAsync(id, context.RequestAborted).ConfigureAwait(false);
         context.Response.StatusCode = isForgotten ? StatusCodes.Status204NoContent : StatusCodes.Status409Conflict;
     }
 

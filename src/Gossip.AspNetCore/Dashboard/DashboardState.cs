@@ -17,6 +17,7 @@ internal sealed record DashboardState(
 /// <summary>A member, with the activity that it reported.</summary>
 internal sealed record DashboardMember(
     string Id,
+    string Name,
     string Address,
     string State,
     bool IsLocal,
@@ -29,6 +30,7 @@ internal sealed record DashboardMember(
 {
     public static DashboardMember Of(ClusterMember member, NodeActivity? activity, string[] reasons) => new(
         DashboardJson.FormatId(member.Id),
+        member.Id.DisplayName,
         member.WebAddress is null ? member.Address.ToString() : member.WebAddress.ToString(),
         member.State.ToString(),
         member.IsLocal,
@@ -45,12 +47,13 @@ internal sealed record DashboardTable(bool HasQuorum, long? Version, string Diag
     public static DashboardTable Of(TableStatus status) => new(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
         [.. status.Acceptors.Select(voter =>
-            new DashboardVoter(DashboardJson.FormatId(voter.Node), voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
+            new DashboardVoter(
+                DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
 }
 
-internal sealed record DashboardVoter(string Id, string? Address, string State, bool? IsDurable);
+internal sealed record DashboardVoter(string Id, string Name, string? Address, string State, bool? IsDurable);
 
-internal sealed record DashboardLock(string Name, string Id, string Address, long Token, bool IsShared);
+internal sealed record DashboardLock(string Name, string Id, string Holder, string Address, long Token, bool IsShared);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(DashboardState))]

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 
 namespace Gossip.Tool;
 
@@ -54,23 +53,27 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
     /// <summary>Waits until Ctrl+C.</summary>
     public Task WaitForCancellationAsync() => Task.Delay(System.Threading.Timeout.InfiniteTimeSpan, TimeProvider.System, RunUntilCancelled());
 
-    /// <summary>Finds a member by its address, its configured NodeId, or the first characters of its id.</summary>
+    /// <summary>
+    /// Finds a member by its id, name or address, or the first characters of its id. A member chooses its own name, so a whole id counts first, and a name
+    /// that is another member's address is ambiguous.
+    /// </summary>
     public ClusterMember FindMember(GossipNode node, string text)
     {
-        var derivedId = text.Length > 0 ? NodeId.Derive(Nodes.ClusterName, text) : default;
-        var found = MemberHelpers.Members(node).Where(member => member.Id == derivedId || MemberHelpers.Address(member) == text
-            || (text.Length > 0 && $"{member.Id}".StartsWith(text.Replace("-", "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase))).ToList();
-        return found.Count switch
+        var (named, derivedId) = (node.View.FindByName(text), text.Length > 0 ? NodeId.Derive(Nodes.ClusterName, text) : default);
+        Func<ClusterMember, bool>[] rules =
+        [
+            member => NodeId.TryParse(text, null, out var id) && member.Id == id,
+            member => member.Id == named?.Id || MemberHelpers.Address(member) == text,
+            member => member.Id == derivedId || member.Name == text || MemberHelpers.StartsWith(member.Id, text),
+        ];
+        return rules.Select(rule => MemberHelpers.Members(node).Where(rule).ToList()).FirstOrDefault(static found => found.Count > 0) switch
         {
-            1 => found[0],
-            0 => throw new ToolException(
+            [var only] => only,
+            null => throw new ToolException(
+                ExitCode.Failed, $"No member is called '{text}'. Give its name, its address, or the first characters of its id; `gossip members` lists them."),
+            var found => throw new ToolException(
                 ExitCode.Failed,
-                $"No member is called '{text}'. Give its address, its configured NodeId, or the first characters of its id; `gossip members` lists them."),
-            _ => throw new ToolException(
-                ExitCode.Failed,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"'{text}' is a prefix of {found.Count} ids: {string.Join(", ", found.Select(static member => member.Id))}. Give more characters.")),
+                $"'{text}' fits several members: {string.Join(", ", found.Select(static member => $"{member.Id} ({member.Name})"))}. Give one of these ids."),
         };
     }
 }

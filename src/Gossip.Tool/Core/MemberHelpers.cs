@@ -12,6 +12,10 @@ internal static class MemberHelpers
     /// <summary>The address at which others reach a member.</summary>
     public static string Address(ClusterMember member) => member.Address.Port == 0 && member.WebAddress is { } web ? web.ToString() : member.Address.ToString();
 
+    /// <summary>Whether a text is the beginning of an id. Hyphens are ignored, as in a UUID.</summary>
+    public static bool StartsWith(NodeId id, string text) =>
+        text.Length > 0 && $"{id}".StartsWith(text.Replace("-", "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase);
+
     public static string Tags(ClusterMember member) => string.Join(',', member.Tags);
 
     public static string Metadata(ClusterMember member) => string.Join(' ', member.Metadata.Select(static pair => $"{pair.Key}={pair.Value}"));

@@ -13,5 +13,5 @@ internal sealed record Received(
             context.Headers.Count > 0 ? context.Headers : null,
             context.Payload.Kind,
             Gossip.Tool.Content.ToJsonValue(context.Payload)),
-        $"{context.Sender.Id.Prefix}  {context.Topic ?? $"{context.Type}"}  {Gossip.Tool.Content.ToDisplayText(context.Payload)}");
+        $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  {Gossip.Tool.Content.ToDisplayText(context.Payload)}");
 }

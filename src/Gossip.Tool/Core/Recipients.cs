@@ -9,7 +9,7 @@ internal sealed class Recipients
     private readonly Option<string> _tag =
         new("--tag") { Description = "To members whose tags match an expression, such as 'web & !canary'", HelpName = "EXPRESSION" };
     private readonly Option<string[]> _nodes =
-        new("--node", "-n") { Description = "To a member: its address, its configured NodeId, or the first characters of its id", HelpName = "NODE" };
+        new("--node", "-n") { Description = "To a member: its name, its address, or the first characters of its id", HelpName = "NODE" };
     private readonly Option<bool> _one = new("--one") { Description = "To only one of the selected members, chosen at random" };
 
     public void AddTo(Command verb)

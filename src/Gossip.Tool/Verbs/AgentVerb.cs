@@ -51,7 +51,7 @@ internal sealed class AgentVerb
                 pattern, (context, token) => HandleThrottledAsync(call, command, semaphore, context, token), cancellationToken: call.Token);
         }
 
-        call.Output.Line(new { Node = node.Id, node.View.Local.Address }, $"Node {node.Id.Prefix} runs at {node.View.Local.Address}. Ctrl+C stops it.");
+        call.Output.Line(new { Node = node.Id, node.View.Local.Address }, $"Node {node.Id.DisplayName} runs at {node.View.Local.Address}. Ctrl+C stops it.");
         if (call.Get(_onChange) is { } changeCommand)
         {
             await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
@@ -122,7 +122,8 @@ internal sealed class AgentVerb
         call.Output.Line(
             new { Time = context.Created, From = context.Sender.Id, context.Type, context.Topic, Command = command, ExitCode = exitCode, Output = output },
             string.Create(
-                CultureInfo.InvariantCulture, $"{context.Sender.Id.Prefix}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
+                CultureInfo.InvariantCulture,
+                $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
         return exitCode == 0
             ? output
             : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command ended with exit code {exitCode}"));

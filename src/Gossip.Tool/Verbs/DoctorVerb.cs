@@ -193,7 +193,7 @@ internal static class DoctorVerb
                 $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
     }
 
-    private static string Subject(ClusterMember member) => $"member {member.Id.Prefix} at {MemberHelpers.Address(member)}";
+    private static string Subject(ClusterMember member) => $"member {member.Id.DisplayName} at {MemberHelpers.Address(member)}";
 
     private static IEnumerable<Finding> Examine(ClusterMember member, GossipOptions options)
     {

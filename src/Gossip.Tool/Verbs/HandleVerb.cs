@@ -35,7 +35,7 @@ internal static class HandleVerb
                     await shellMember.UpdateAsync(update => addedTags.ForEach(tag => update.AddTag(tag)), call.Token);
                 }
 
-                call.Output.Hint($"Node {node.Id.Prefix} at {node.View.Local.Address} handles type {string.Join(", ", call.Get(types))}. Ctrl+C ends it.");
+                call.Output.Hint($"Node {node.Id.DisplayName} at {node.View.Local.Address} handles type {string.Join(", ", call.Get(types))}. Ctrl+C ends it.");
                 await call.WaitForCancellationAsync();
                 return ExitCode.Success;
             }

@@ -107,7 +107,7 @@ internal static class KeysVerb
         var members = result.Members.Skip(MemberHelpers.IsMember(node) ? 0 : 1); // the first is the tool's own node
         call.Output.Table(
             [.. members.Select(static member => new { Node = member.Member.Id, member.Keys, Error = member.Error?.Message })],
-            new("NODE", static member => member.Node.Prefix),
+            new("NODE", static member => member.Node.DisplayName),
             new("KEYS", static member => string.Join(' ', member.Keys.Select(static key => key.IsPrimary ? $"{key.Id}*" : key.Id))),
             new("FINGERPRINTS", static member => string.Join(' ', member.Keys.Select(static key => key.Fingerprint))),
             new("PROBLEM", static member => member.Error));

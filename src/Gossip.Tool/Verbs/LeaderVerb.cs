@@ -9,7 +9,7 @@ internal static class LeaderVerb
     public static IReadOnlyList<Column<LockHolder>> Columns { get; } =
     [
         new("NAME", static holder => holder.Name),
-        new("NODE", static holder => holder.Node.Id.Prefix),
+        new("NODE", static holder => holder.Node.Id.DisplayName),
         new("ADDRESS", static holder => holder.Address),
         new("TOKEN", static holder => holder.Token.ToString(CultureInfo.InvariantCulture)),
         new("SHARED", static holder => holder.IsShared ? "yes" : ""),
@@ -61,7 +61,7 @@ internal static class LeaderVerb
                     holder,
                     holder is null
                         ? "no node leads"
-                        : string.Create(CultureInfo.InvariantCulture, $"{holder.Node.Id.Prefix} at {holder.Address}, with token {holder.Token}"));
+                        : string.Create(CultureInfo.InvariantCulture, $"{holder.Node.Id.DisplayName} at {holder.Address}, with token {holder.Token}"));
         }
     }
 }

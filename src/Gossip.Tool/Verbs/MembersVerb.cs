@@ -47,7 +47,7 @@ internal static class MembersVerb
 
     private static IReadOnlyList<Column<ClusterMember>> Columns { get; } =
     [
-        new("NODE", static member => member.Id.Prefix),
+        new("NODE", static member => member.Id.DisplayName),
         new("ADDRESS", MemberHelpers.Address),
         new("STATE", static member => member.State.ToString()),
         new("TAGS", MemberHelpers.Tags),

@@ -27,7 +27,7 @@ internal static class MetaVerb
                 .ToList();
             call.Output.Table(
                 found,
-                new("NODE", static item => item.Node.Prefix),
+                new("NODE", static item => item.Node.DisplayName),
                 new("VALUE", static item => item.Value.ToString()),
                 new("CHANGED", static item => $"{item.Changed:u}"));
             return found.Count > 0 ? ExitCode.Success : ExitCode.Failed;

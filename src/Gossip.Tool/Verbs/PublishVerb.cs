@@ -34,7 +34,7 @@ internal static class PublishVerb
             var result = await node.Topics.PublishAsync(call.Get(topic), call.Get(type), payload, options.ForSend(call), call.Token);
             call.Output.Table(
                 result.Targets,
-                new("NODE", static target => target.Target.Id.Prefix),
+                new("NODE", static target => target.Target.Id.DisplayName),
                 new("QUEUE GROUP", static target => target.QueueGroup),
                 new("OUTCOME", static target => target.Outcome.ToString()),
                 new("REASON", static target => target.Error));

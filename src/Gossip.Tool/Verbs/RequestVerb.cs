@@ -36,13 +36,13 @@ internal static class RequestVerb
                     replies++;
                     call.Output.Line(
                         new { Node = result.Target.Id, Reply = Content.ToJsonValue(result.Reply) },
-                        $"{result.Target.Id.Prefix}  {Content.ToDisplayText(result.Reply)}");
+                        $"{result.Target.Id.DisplayName}  {Content.ToDisplayText(result.Reply)}");
                 }
                 else
                 {
                     failures++;
                     call.Output.Line(
-                        new { Node = result.Target.Id, Error = result.Error!.Message }, $"{result.Target.Id.Prefix}  failed: {result.Error.Message}");
+                        new { Node = result.Target.Id, Error = result.Error!.Message }, $"{result.Target.Id.DisplayName}  failed: {result.Error.Message}");
                 }
             }
 

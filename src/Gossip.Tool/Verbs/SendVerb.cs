@@ -31,7 +31,7 @@ internal static class SendVerb
             var result = await node.Messages.SendAsync(recipients.Read(call, node), call.Get(type), payload, options.ForSend(call), call.Token);
             call.Output.Table(
                 result.Targets,
-                new("NODE", static target => target.Target.Id.Prefix),
+                new("NODE", static target => target.Target.Id.DisplayName),
                 new("OUTCOME", static target => target.Outcome.ToString()),
                 new("REASON", static target => target.Error));
             if (result.IsEmpty)

@@ -78,7 +78,7 @@ internal static class ShellVerb
     {
         var before = line[..(line.LastIndexOf(' ') + 1)].TrimEnd();
         return before == "explain" || before.EndsWith(" --node", StringComparison.Ordinal) || before.EndsWith(" -n", StringComparison.Ordinal)
-            ? MemberHelpers.Members(node).Select(static member => member.Id.Prefix)
+            ? MemberHelpers.Members(node).Select(static member => member.Id.DisplayName)
             : CompletionVerb.GetCompletions(commands, line, position);
     }
 }

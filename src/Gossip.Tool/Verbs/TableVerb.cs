@@ -56,7 +56,7 @@ internal static class TableVerb
             call.Output.Line(status, $"{(status.HasQuorum ? "A majority is available." : "There is no majority.")} {status.Diagnosis}".TrimEnd());
             call.Output.TableIfText(
                 status.Acceptors,
-                new("VOTER", static voter => voter.Node.Prefix),
+                new("VOTER", static voter => voter.Node.DisplayName),
                 new("ADDRESS", static voter => voter.Address?.ToString()),
                 new("STATE", static voter => voter.State.ToString()),
                 new("ON DISK", static voter => voter.IsDurable switch { true => "yes", false => "no", null => "" }));
@@ -85,8 +85,8 @@ internal static class TableVerb
 
     private static Verb Remove()
     {
-        var voter = new Argument<string>("VOTER") { Description = "The voter's id or its first digits, as 'gossip table status' shows them" };
-        return new Verb("remove", "Remove a failed voter of the table and the locks, even without a replacement.", RunAsync, "gossip table remove 8b1c")
+        var voter = new Argument<string>("VOTER") { Description = "The voter's name, as 'gossip table status' shows it, or the first digits of its id" };
+        return new Verb("remove", "Remove a failed voter of the table and the locks, even without a replacement.", RunAsync, "gossip table remove web-3")
         {
             voter,
         };
@@ -97,16 +97,19 @@ internal static class TableVerb
             await node.Table.ReadAllAsync(call.Token);
             await node.Locks.ListAsync(cancellationToken: call.Token); // discovers the voters of the locks and the store, if they exist
             var status = await node.GetTableStatusAsync(call.Token);
-            var matches = status.Acceptors.Concat(status.Coordination?.Acceptors ?? []).Select(static seat => seat.Node).Distinct()
-                .Where(id => $"{id}".StartsWith(call.Get(voter), StringComparison.OrdinalIgnoreCase)).ToList();
+            var voters = status.Acceptors.Concat(status.Coordination?.Acceptors ?? []).Select(static seat => seat.Node).Distinct().ToList();
+            var text = call.Get(voter);
+            var matches = NodeId.TryParse(text, null, out _) || node.View.FindByName(text) is not { } named
+                ? voters.FindAll(id => MemberHelpers.StartsWith(id, text))
+                : voters.FindAll(id => id == named.Id);
             if (matches is not [var removed])
             {
                 throw new ToolException(
-                    ExitCode.Usage, $"'{call.Get(voter)}' matches {(matches.Count == 0 ? "no voter" : "several voters")}. 'gossip table status' lists them.");
+                    ExitCode.Usage, $"'{text}' matches {(matches.Count == 0 ? "no voter" : "several voters")}. 'gossip table status' lists them.");
             }
 
             await node.RemoveVoterAsync(removed, call.Token);
-            call.Output.Line(new { Node = removed }, $"Node {removed.Prefix} is no longer a voter.");
+            call.Output.Line(new { Node = removed }, $"Node {removed.DisplayName} is no longer a voter.");
             return ExitCode.Success;
         }
     }
@@ -142,7 +145,7 @@ internal static class TableVerb
             {
                 call.Output.Table(
                     await RetryAsync(call, async () => await Recovery().SurveyAsync(call.Token)),
-                    new("NODE", static copy => copy.Node.Prefix),
+                    new("NODE", static copy => copy.Node.DisplayName),
                     new("EPOCH", static copy => copy.Epoch.ToString(CultureInfo.InvariantCulture)),
                     new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
                     new("VERSION", static copy => copy.Version.ToString(CultureInfo.InvariantCulture)),

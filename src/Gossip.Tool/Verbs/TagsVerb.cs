@@ -27,7 +27,7 @@ internal static class TagsVerb
                     .GroupBy(static pair => pair.Tag, static pair => pair.Id, StringComparer.Ordinal)
                     .Select(static tag => new { Tag = tag.Key, Nodes = tag.ToList() })],
                 new("TAG", static tag => tag.Tag),
-                new("NODES", static tag => string.Join(' ', tag.Nodes.Select(static id => id.Prefix))));
+                new("NODES", static tag => string.Join(' ', tag.Nodes.Select(static id => id.DisplayName))));
             return ExitCode.Success;
         }
     }

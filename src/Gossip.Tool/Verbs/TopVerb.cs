@@ -41,7 +41,7 @@ internal static class TopVerb
                     [.. next.Values.Select(sample => Row.Of(sample, last.GetValueOrDefault(sample.Member.Instance), call.Get(key)!))
                         .OrderByDescending(static row => row.Load)
                         .ThenByDescending(static row => row.Received)],
-                    new("NODE", static row => row.Node.Prefix),
+                    new("NODE", static row => row.Node.DisplayName),
                     new("ADDRESS", static row => row.Address),
                     new("STATE", static row => row.State.ToString()),
                     new("LOAD", static row => FormatNumber(row.Load)),

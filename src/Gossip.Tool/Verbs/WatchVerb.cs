@@ -37,12 +37,13 @@ internal static class WatchVerb
                             Time = TimeProvider.System.GetUtcNow(),
                             change.Kind,
                             Node = change.Member.Id,
+                            change.Member.Name,
                             Address = MemberHelpers.Address(change.Member),
                             Before = before?.State,
                             After = after?.State,
                             Changes = differences,
                         },
-                        $"{TimeProvider.System.GetLocalNow():T}  {change.Member.Id.Prefix}  {change.Kind}  {state}  {string.Join(' ', differences)}");
+                        $"{TimeProvider.System.GetLocalNow():T}  {change.Member.Id.DisplayName}  {change.Kind}  {state}  {string.Join(' ', differences)}");
                 }
             }
 

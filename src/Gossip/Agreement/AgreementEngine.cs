@@ -396,7 +396,7 @@ internal sealed class AgreementEngine
         _storeObserver.Update(_context.Peers, Configuration);
         if (!_context.HasStoreFailed && StoreObserver.FindWitness(_context.Peers.Values, _context.Setup) is { } witness)
         {
-            _context.Report(AgreementEventKind.StoreSuperseded, $"{witness.Address}");
+            _context.Report(AgreementEventKind.StoreSuperseded, $"{witness}");
             OnStoreFailed(
                 now, "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one");
         }

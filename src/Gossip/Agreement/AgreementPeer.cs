@@ -12,6 +12,11 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
 {
     public bool IsPresent => Presence == PeerPresence.Present;
 
+    /// <summary>Names a node in a message: by its name, if that is known, and by its address.</summary>
+    public static string Describe(NodeId node, NodeEndpoint address) => NodeNames.Find(node) is { } name ? $"{name} at {address}" : $"{address}";
+
+    public override string ToString() => Describe(Id, Address);
+
     /// <summary>
     /// Whether an acceptor (a store) of this member is provably lost. Either the member has left and its store was not durable, or the member itself reports
     /// that it has lost a store that was a voter.

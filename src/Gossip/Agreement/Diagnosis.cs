@@ -20,7 +20,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"A majority of the {context.Setup.Name}'s voters ({string.Join(", ", configuration.Acceptors.Select(AddressOf))}) is lost for good, "
+                $"A majority of the {context.Setup.Name}'s voters ({string.Join(", ", configuration.Acceptors.Select(Describe))}) is lost for good, "
                 + $"and a successor must be created: ")
                 + $"{succession.WaitReason}.";
         }
@@ -39,7 +39,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
         return string.Create(
             CultureInfo.InvariantCulture,
             $"{configuration.Majority} of {configuration.Acceptors.Length} voters must answer "
-            + $"({string.Join(", ", configuration.Acceptors.Select(AddressOf))}); ")
+            + $"({string.Join(", ", configuration.Acceptors.Select(Describe))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
             + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount < configuration.Majority
                 ? " Start the missing voters again. "
@@ -70,7 +70,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
             && QuorumLoss.IsQuorate(configuration, lineage, self: default, context.Peers));
         return other is null
             ? null
-            : $"{other.Address} and others use the {context.Setup.Name} {other.Notice!.Lineage}, which has its majority. "
+            : $"{other} and others use the {context.Setup.Name} {other.Notice!.Lineage}, which has its majority. "
                 + $"This node has {context.Lineage}, which has none.";
     }
 
@@ -88,19 +88,19 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
 
         return context.Peers.GetValueOrDefault(voter.Node) switch
         {
-            null => (TableAcceptorState.Missing, $"member {voter.Node} is unknown to this node"),
-            { Notice: { } notice } peer when notice.Store != voter.Store => (TableAcceptorState.Lost, $"{peer.Address} restarted with a different store"),
+            null => (TableAcceptorState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
+            { Notice: { } notice } peer when notice.Store != voter.Store => (TableAcceptorState.Lost, $"{peer} restarted with a different store"),
             { Presence: PeerPresence.Left } peer =>
-                (peer.Notice is { IsDurable: false } ? TableAcceptorState.Lost : TableAcceptorState.Missing, $"{peer.Address} has left"),
-            { Presence: PeerPresence.Dead } peer => (TableAcceptorState.Missing, $"{peer.Address} is dead or cut off"),
-            { Notice.OffersVote: false } peer => (TableAcceptorState.Lost, $"{peer.Address} does not vote; see its log"),
+                (peer.Notice is { IsDurable: false } ? TableAcceptorState.Lost : TableAcceptorState.Missing, $"{peer} has left"),
+            { Presence: PeerPresence.Dead } peer => (TableAcceptorState.Missing, $"{peer} is dead or cut off"),
+            { Notice.OffersVote: false } peer => (TableAcceptorState.Lost, $"{peer} does not vote; see its log"),
             { } peer when context.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout) =>
-                (TableAcceptorState.Silent, $"{peer.Address} does not answer"),
+                (TableAcceptorState.Silent, $"{peer} does not answer"),
             _ => (TableAcceptorState.Serving, ""),
         };
     }
 
-    private string AddressOf(AcceptorId voter) =>
-        voter.Node == context.Setup.Self.Id ? context.Setup.Address.ToString()
-            : context.Peers.GetValueOrDefault(voter.Node)?.Address.ToString() ?? $"{voter.Node}";
+    private string Describe(AcceptorId voter) => voter.Node == context.Setup.Self.Id
+        ? AgreementPeer.Describe(voter.Node, context.Setup.Address)
+        : context.Peers.GetValueOrDefault(voter.Node)?.ToString() ?? voter.Node.DisplayName;
 }

@@ -211,7 +211,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep
             var isSibling = lineage.Parent == context.Lineage.Parent && lineage.Parent != Guid.Empty;
             context.Report(
                 succeeds || isSibling ? AgreementEventKind.RivalSuccessor : AgreementEventKind.ForeignCluster,
-                $"{source?.Address.ToString() ?? "this node's store"} has {lineage}, and this node has {context.Lineage}");
+                $"{source?.ToString() ?? "this node's store"} has {lineage}, and this node has {context.Lineage}");
         }
 
         return false;

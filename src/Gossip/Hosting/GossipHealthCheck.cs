@@ -35,7 +35,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
         var present = view.Present.Count();
         var data = new Dictionary<string, object>(StringComparer.Ordinal)
         {
-            ["node"] = view.Local.Instance.ToString(),
+            ["node"] = view.Local.Instance.ToKey(),
+            ["name"] = view.Local.Name,
             ["present"] = present,
             ["suspect"] = view.InState(MemberState.Suspect).Count(),
             ["dead"] = view.InState(MemberState.Dead).Count(),

@@ -84,7 +84,7 @@ internal static class GossipTracing
         propagator.ExtractTraceIdAndState(context.Headers, GetHeader, out var parent, out var state);
         _ = ActivityContext.TryParse(parent, state, isRemote: true, out var parentContext);
         var kind = context.Verb == MessageVerb.Request ? ActivityKind.Server : ActivityKind.Consumer;
-        var activity = AddTags(Source.StartActivity("gossip.handle", kind, parentContext), context.Type)?.SetTag("gossip.sender", context.Sender.ToString());
+        var activity = AddTags(Source.StartActivity("gossip.handle", kind, parentContext), context.Type)?.SetTag("gossip.sender", context.Sender.ToKey());
         if (activity is not null)
         {
             foreach (var (key, value) in propagator.ExtractBaggage(context.Headers, GetHeader) ?? [])

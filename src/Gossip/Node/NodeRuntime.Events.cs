@@ -11,6 +11,7 @@ internal sealed partial class NodeRuntime
         ReportVersion(engine.Version);
         var view = ViewBuilder.Build(engine.Table, ++_viewVersion);
         Views.Publish(view);
+        _memberLog.OnViewChanged(view);
         _messaging.OnViewChanged(view);
         _streams.OnViewChanged(view);
         Table?.Agreement.OnViewChanged();
@@ -46,7 +47,7 @@ internal sealed partial class NodeRuntime
                 RaiseGeneration(engineEvent.Generation);
                 break;
             case EngineEventKind.IdentityConflict when _warningLimit.TryAcquire():
-                GossipLog.IdentityConflict(_logger, Identity.Instance.Id, engineEvent.Endpoint.ToString());
+                GossipLog.IdentityConflict(_logger, Identity.Instance, engineEvent.Endpoint.ToString());
                 break;
             case EngineEventKind.NewcomerRefused when _refusalLimit.TryAcquire():
                 GossipLog.NewcomerRefused(_logger, engineEvent.Subject, engineEvent.Endpoint.ToString(), engineEvent.Reason);
@@ -92,14 +93,6 @@ internal sealed partial class NodeRuntime
         }
 
         Counters.CountTransition(change.Before, change.After);
-        var worse = change.After is MemberState.Suspect or MemberState.Dead;
-        if (worse)
-        {
-            GossipLog.StateWorsened(_logger, change.Subject, change.Endpoint.ToString(), change.Before, change.After, change.Reason);
-        }
-        else
-        {
-            GossipLog.StateChanged(_logger, change.Subject, change.Endpoint.ToString(), change.Before, change.After, change.Reason);
-        }
+        _memberLog.OnStateChanged(change, Views.Current);
     }
 }

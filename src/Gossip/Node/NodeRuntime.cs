@@ -23,6 +23,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
     private readonly SealedTransport _sealedTransport;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly MemberLog _memberLog;
     private readonly Action _onFailed;
     private readonly SeededRandom _random;
     private readonly HybridClock _clock = new();
@@ -57,6 +58,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         _logger = logger;
         _warningLimit = new Throttle(time, WarningInterval);
         _refusalLimit = new Throttle(time, WarningInterval);
+        _memberLog = new MemberLog(logger);
         _random = new SeededRandom(randomSeed);
         Identity = new NodeIdentity(options, storedId, plan.Advertised, time.GetUtcNow(), _random);
         plan.Tls?.Self = Identity.Instance.Id;
@@ -72,6 +74,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
         var local = new ClusterMember
         {
             Instance = Identity.Instance,
+            OwnName = Identity.Name,
             Address = Identity.Endpoint.SocketPart.ToIPEndPoint(),
             Web = Identity.Endpoint.Web,
             State = MemberState.Joining,
@@ -79,6 +82,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
             IsLocal = true,
         };
         Views = new ViewFeed(new ClusterView(0, local, [local]));
+        NodeNames.AddSource(Views, id => Views.Current.FindName(id));
         Joiner = new Joiner(Pump, SeedLookup.CreateResolver(options.DnsServers, time, _random.NextUInt64()), () => Identity.Endpoint, time);
         Seeds = new SeedRetry(
             Joiner,
@@ -302,7 +306,7 @@ internal sealed partial class NodeRuntime : IPumpOwner, IAsyncDisposable
 
     private void SetInitialFacts(GossipEngine engine, in Moment now)
     {
-        List<FactChange> facts = [];
+        List<FactChange> facts = Identity.Name is { } name ? [new FactChange(FactKind.System, ViewBuilder.NameKey, name)] : [];
         if (_options.ApplicationVersion.Length > 0)
         {
             facts.Add(new FactChange(FactKind.System, ViewBuilder.ApplicationVersionKey, _options.ApplicationVersion));

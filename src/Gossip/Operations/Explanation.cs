@@ -36,7 +36,7 @@ public sealed record Explanation(
         text.Append(CultureInfo.InvariantCulture, $"{Member} since {Since:HH:mm:ss.fff}");
         foreach (var item in Evidence)
         {
-            var witness = item.Witness == Member.Id ? "the member itself" : item.Witness.Prefix;
+            var witness = item.Witness == Member.Id ? "the member itself" : item.Witness.DisplayName;
             text.AppendLine().Append(CultureInfo.InvariantCulture, $"  {item.Time:HH:mm:ss.fff} {Describe(item.Kind)} ({witness})");
         }
 

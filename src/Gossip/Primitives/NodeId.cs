@@ -28,8 +28,15 @@ public readonly struct NodeId : IEquatable<NodeId>, IComparable<NodeId>, ISpanPa
     /// <summary>Gets whether this is the default value, which identifies no node.</summary>
     public bool IsNone => _value.IsZero;
 
-    /// <summary>Gets the first eight hexadecimal digits, which are enough to distinguish nodes in a log.</summary>
+    /// <summary>Gets the first eight hexadecimal digits, which are enough to tell nodes apart.</summary>
     public string Prefix => ToString(null, CultureInfo.InvariantCulture)[..PrefixDigits];
+
+    /// <summary>
+    /// Gets the text by which logs, errors and tools show the node: its <see cref="ClusterMember.Name"/>, such as <c>web-1</c>. If several members have that
+    /// name, the <see cref="Prefix"/> follows, as in <c>web-1~01960f9b</c>. If no node in this process knows a name, the text is the prefix alone.
+    /// </summary>
+    /// <remarks>The text can change, for example when the name arrives. To store or compare nodes, use the identity itself.</remarks>
+    public string DisplayName => NodeNames.Find(this) ?? Prefix;
 
     /// <summary>
     /// Derives the identity of a node from its name or address. A member without a data directory computes its own identity this way, unless its

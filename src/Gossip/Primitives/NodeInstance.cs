@@ -12,7 +12,10 @@ namespace Gossip;
 /// </param>
 public readonly record struct NodeInstance(NodeId Id, ulong Generation)
 {
-    /// <summary>Formats the short identity and the generation, for logs.</summary>
-    /// <returns>For example <c>01960f9b@1a2b3c</c>.</returns>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Id.Prefix}@{Generation:x}");
+    /// <summary>Formats the <see cref="NodeId.DisplayName"/> and the generation, for logs.</summary>
+    /// <returns>For example <c>web-1@1a2b3c</c>.</returns>
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Id.DisplayName}@{Generation:x}");
+
+    /// <summary>Formats the short identity and the generation, for programs: the text does not depend on a name.</summary>
+    internal string ToKey() => string.Create(CultureInfo.InvariantCulture, $"{Id.Prefix}@{Generation:x}");
 }

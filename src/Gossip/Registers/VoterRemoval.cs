@@ -28,7 +28,7 @@ internal static class VoterRemoval
             if (seat is { State: TableAcceptorState.Serving })
             {
                 throw new InvalidOperationException(
-                    $"Node {node} was not removed, because it is a serving voter of the {role.Name}. Stop the node first, "
+                    $"Node {node.DisplayName} was not removed, because it is a serving voter of the {role.Name}. Stop the node first, "
                     + $"or restart it with {nameof(TableOptions)}.{nameof(TableOptions.Votes)} set to false.");
             }
         }
@@ -41,8 +41,9 @@ internal static class VoterRemoval
                 if (time.GetElapsedTime(startedAt) >= timeout)
                 {
                     throw role.CreateUnavailableException(
-                        $"Node {node} was still a voter of the {role.Name} after {timeout}. It may have returned, the other voters may be unavailable, "
-                        + "or they may run an older version of the library. Check the status of the voters, and try again.",
+                        $"Node {node.DisplayName} was still a voter of the {role.Name} after {timeout}. It may have returned, "
+                        + "the other voters may be unavailable, or they may run an older version of the library. "
+                        + "Check the status of the voters, and try again.",
                         true);
                 }
 

@@ -15,8 +15,8 @@ internal static partial class GossipLog
     [LoggerMessage(3, LogLevel.Warning, "Member {Member} at {Address} is now {After} (was {Before}): {Reason}.")]
     public static partial void StateWorsened(ILogger logger, NodeInstance member, string address, MemberState before, MemberState after, string? reason);
 
-    [LoggerMessage(4, LogLevel.Information, "Joined the cluster through {Address}, node {By}.")]
-    public static partial void Joined(ILogger logger, string address, NodeInstance? by);
+    [LoggerMessage(4, LogLevel.Information, "Joined the cluster through {Address}.")]
+    public static partial void Joined(ILogger logger, string address);
 
     [LoggerMessage(5, LogLevel.Warning, "Could not join through {Address}: {Problem} The node retries in {Delay}.")]
     public static partial void JoinFailed(ILogger logger, string address, string problem, TimeSpan delay);
@@ -29,7 +29,7 @@ internal static partial class GossipLog
         LogLevel.Error,
         "Another process at {Address} uses this node's identity {Node}. Give each process its own NodeId, or leave NodeId unset. "
             + "Also give each process its own Table.DataDirectory, not a copy.")]
-    public static partial void IdentityConflict(ILogger logger, NodeId node, string address);
+    public static partial void IdentityConflict(ILogger logger, NodeInstance node, string address);
 
     [LoggerMessage(
         8,

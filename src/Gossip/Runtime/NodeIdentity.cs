@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using Gossip.Engine;
 using Gossip.Primitives;
@@ -27,6 +28,7 @@ internal sealed class NodeIdentity
     public NodeIdentity(GossipOptions options, NodeId? storedId, NodeEndpoint advertised, DateTimeOffset now, SeededRandom random)
     {
         Instance = new NodeInstance(storedId ?? NewId(options, advertised, random), HybridTimestamp.ToMicros(now));
+        Name = ChooseName(options, advertised);
         Endpoint = advertised;
         ClusterHash = PacketHeader.HashCluster(options.ClusterName, options.ServiceId);
         Versions = options.Versions;
@@ -39,6 +41,9 @@ internal sealed class NodeIdentity
         get => Volatile.Read(ref _instance).Value;
         private set => Volatile.Write(ref _instance, new StrongBox<NodeInstance>(value));
     }
+
+    /// <summary>See <see cref="ClusterMember.Name"/>. Null if the node has no name.</summary>
+    public string? Name { get; }
 
     public NodeEndpoint Endpoint { get; }
 
@@ -64,6 +69,15 @@ internal sealed class NodeIdentity
 
         // Adding or removing a URL must not change the id.
         _ => NodeId.Derive(options.ClusterName, (advertised.HasSocket ? advertised.SocketPart : advertised).ToString()),
+    };
+
+    private static string? ChooseName(GossipOptions options, in NodeEndpoint advertised) => options switch
+    {
+        { NodeId: { } given } when !NodeId.TryParse(given, null, out _) => UntrustedText.Clean(given),
+
+        // A client has no port. A network in memory has no machines, and its runs must be the same on every machine.
+        { Client: true } or { Network: not null } => null,
+        _ => string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}:{(advertised.HasSocket ? advertised.Port : advertised.Web!.Uri.Port)}"),
     };
 
     private static NodeId NewRandomId(SeededRandom random) => new(new UInt128(random.NextUInt64(), random.NextUInt64()));

@@ -5,9 +5,11 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Tests.Security;
 
 /// <summary>Keeps what a node logs.</summary>
-internal sealed class LogLines : ILoggerFactory, ILogger
+internal sealed class LogLines(Action<string>? written = null) : ILoggerFactory, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();
+
+    public IEnumerable<string> Lines => _lines;
 
     public async Task<string> FirstAsync(string part)
     {
@@ -28,8 +30,12 @@ internal sealed class LogLines : ILoggerFactory, ILogger
 
     public bool IsEnabled(LogLevel logLevel) => true;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        _lines.Enqueue(formatter(state, exception));
+    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        var line = formatter(state, exception);
+        written?.Invoke(line);
+        _lines.Enqueue(line);
+    }
 
     public void Dispose()
     {

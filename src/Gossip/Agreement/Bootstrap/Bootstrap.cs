@@ -157,7 +157,7 @@ internal sealed class Bootstrap
         var reported = peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { IsObserver: false } notice } && PreventsNewRegister(notice.Lineage));
         if (reported is not null)
         {
-            return $"{reported.Address} knows an existing table ({reported.Notice!.Lineage}), so no new one is created; "
+            return $"{reported} knows an existing table ({reported.Notice!.Lineage}), so no new one is created; "
                 + "this node must reach that table's voters";
         }
 
@@ -165,7 +165,7 @@ internal sealed class Bootstrap
         _observerReportedSince = observed is null ? long.MaxValue : Math.Min(_observerReportedSince, now);
         if (observed is not null && now - _observerReportedSince < _timing.ObserverDelay.Ticks)
         {
-            return $"the observer {observed.Address} remembers a table; this node waits a little longer in case that table still exists";
+            return $"the observer {observed} remembers a table; this node waits a little longer in case that table still exists";
         }
 
         return CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers)) ?? CheckSeeds(now, peers) ?? FindRival(peers)
@@ -187,7 +187,7 @@ internal sealed class Bootstrap
             + $"or set {nameof(GossipOptions.Table)}.{nameof(TableOptions.InitialNodes)} to the number of nodes that the cluster starts with";
         return presentPeers.Find(peer =>
             peer.Notice is { } notice && notice.InferredBootstrapList != _firstListId && notice.BootstrapList != _firstListId) is { } other
-            ? $"{other.Address} has different {nameof(GossipOptions.Seeds)} than this node, or never creates a table, "
+            ? $"{other} has different {nameof(GossipOptions.Seeds)} than this node, or never creates a table, "
                 + $"so it is unclear which nodes create the first table: {remedy}"
             : $"the first table needs all nodes listed in {nameof(GossipOptions.Seeds)}, and {_assignment!.MissingDescription} cannot be reached yet: "
                 + $"start them, or {remedy}";
@@ -249,9 +249,9 @@ internal sealed class Bootstrap
         return rival?.Notice is not { } reported ? null
             : reported.Expect > 0 && _setup.Bootstrap.Kind == BootstrapKind.Expected ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{rival.Address} expects {reported.Expect} of {reported.ExpectOf} nodes, but this node expects {_setup.Bootstrap.Expected} of "
+                $"{rival} expects {reported.Expect} of {reported.ExpectOf} nodes, but this node expects {_setup.Bootstrap.Expected} of "
                 + $"{_setup.Bootstrap.MaxNodes}, so two tables could be created: set the same {InitialNodes} on all nodes, or the same {Expect}")
-            : $"{rival.Address} has different bootstrap nodes than this node ({string.Join(", ", List!.Entries)}), so two tables could be created: "
+            : $"{rival} has different bootstrap nodes than this node ({string.Join(", ", List!.Entries)}), so two tables could be created: "
                 + "set the same Seeds on all nodes";
     }
 
@@ -275,7 +275,7 @@ internal sealed class Bootstrap
             }
         }
 
-        return silent is null ? null : $"{silent.Address} has not reported yet whether it knows a table";
+        return silent is null ? null : $"{silent} has not reported yet whether it knows a table";
     }
 
     private string? FindMissingNodes(long now, IReadOnlyCollection<AgreementPeer> peers)
@@ -284,9 +284,9 @@ internal sealed class Bootstrap
         {
             var others = peers.Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true }).ToList();
             var isFirst = _setup.Address.Port == GossipAddress.DefaultPort;
-            return others.Find(peer => peer.Address.Port < _setup.Address.Port) is { } first ? $"{first.Address} is creating the table"
+            return others.Find(peer => peer.Address.Port < _setup.Address.Port) is { } first ? $"{first} is creating the table"
                 : !isFirst && now - _startedAt < _timing.DeveloperTimeout.Ticks ? "this node is looking for the node at the default port"
-                : isFirst && others.Count > 0 && now - _startedAt < _timing.DeveloperDefaultPortDelay.Ticks ? $"{others[0].Address} may be creating the table"
+                : isFirst && others.Count > 0 && now - _startedAt < _timing.DeveloperDefaultPortDelay.Ticks ? $"{others[0]} may be creating the table"
                 : null;
         }
 
@@ -294,7 +294,7 @@ internal sealed class Bootstrap
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"more than {List!.Entries.Length} nodes {(_parent.IsNone ? "are present" : "are known")} as bootstrap nodes, {surplus.Address} among them, "
+                $"more than {List!.Entries.Length} nodes {(_parent.IsNone ? "are present" : "are known")} as bootstrap nodes, {surplus} among them, "
                 + $"so two groups could each create a table: "
                 + $"raise {InitialNodes} (or {Expect}) on all nodes{(_parent.IsNone ? "" : $", or recover the {_setup.Name} on a node that votes")}");
         }

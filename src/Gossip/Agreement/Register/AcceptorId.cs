@@ -8,5 +8,5 @@ namespace Gossip.Agreement;
 /// <param name="Store">The identity of the store, chosen at random when it was created.</param>
 internal readonly record struct AcceptorId(NodeId Node, Guid Store)
 {
-    public override string ToString() => $"{Node.Prefix}/{Store:N}";
+    public override string ToString() => $"{Node.DisplayName}/{Store:N}";
 }

@@ -42,7 +42,7 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing)
         IsFinal = hasVotedForSuccessor || (loss.IsProven && now - _provenSince >= delay.Ticks);
         WaitReason = !loss.IsProven || IsFinal ? ""
             : loss.Unreachable.IsEmpty ? "this node is waiting in case another member knows a newer list of voters"
-            : $"{string.Join(", ", loss.Unreachable.Select(peer => peer.Address))} cannot be reached and may know a newer list of voters, "
+            : $"{string.Join(", ", loss.Unreachable)} cannot be reached and may know a newer list of voters, "
                 + "so this node waits a little longer";
         return IsFinal && !wasFinal;
     }

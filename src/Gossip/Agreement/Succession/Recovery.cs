@@ -100,7 +100,8 @@ internal sealed class Recovery(AgreementContext context, EpochFollower follower,
     private bool TryRecoverAlone(long now, SuccessorContent content)
     {
         // Each attempt uses a new bootstrap list, so earlier votes of this store cannot block the attempt.
-        var slot = string.Create(CultureInfo.InvariantCulture, $"recovered by {context.Setup.Acceptor}, {context.Random.NextGuid():N}");
+        var self = context.Setup.Acceptor;
+        var slot = string.Create(CultureInfo.InvariantCulture, $"recovered by {self.Node.Prefix}/{self.Store:N}, {context.Random.NextGuid():N}");
         var list = new BootstrapList(context.Setup.Cluster, [slot], context.Lineage.Incarnation);
         if (!follower.TryBind(now, list, list.VoterAt(0), context.Lineage))
         {

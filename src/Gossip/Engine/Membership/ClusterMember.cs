@@ -21,6 +21,13 @@ public sealed record ClusterMember
     /// <summary>The identity of the node, which stays the same across restarts.</summary>
     public NodeId Id => Instance.Id;
 
+    /// <summary>
+    /// The name that the member gave itself: its <see cref="GossipOptions.NodeId"/> if that is a name, and otherwise its machine's name and its port, such as
+    /// <c>build-7:11511</c>. It is the <see cref="NodeId.Prefix"/> until the name has arrived, and for members of older library versions.
+    /// </summary>
+    /// <remarks>A name has no control characters and about 128 characters at most. It is no identity, because two members can have the same name.</remarks>
+    public string Name { get => OwnName ?? Id.Prefix; init => OwnName = value; }
+
     /// <summary>The identity of the member's process: the node's identity and its generation, which increases with each restart.</summary>
     public required NodeInstance Instance { get; init; }
 
@@ -74,6 +81,11 @@ public sealed record ClusterMember
     /// </summary>
     public IReadOnlyList<string> Features { get; init; } = [];
 
+    internal string? OwnName { get; init; }
+
+    /// <summary>Whether the member has announced tags, metadata or a name, and none of them has arrived yet.</summary>
+    internal bool AwaitsFacts { get; init; }
+
     internal WebAddress? Web { get; init; }
 
     /// <summary><see cref="Address"/> and <see cref="Web"/> combined, in the form that the transport dials.</summary>
@@ -95,7 +107,7 @@ public sealed record ClusterMember
     /// <returns>True when the member carries the tag.</returns>
     public bool HasTag(string tag) => Tags.Contains(tag);
 
-    /// <summary>Formats the identity, the address and the state for logs.</summary>
-    /// <returns>For example <c>01960f9b@1a2b 10.0.0.4:11511 Alive</c>.</returns>
+    /// <summary>Formats the name, the address and the state for logs.</summary>
+    /// <returns>For example <c>web-1@1a2b 10.0.0.4:11511 Alive</c>.</returns>
     public override string ToString() => $"{Instance} {Endpoint} {State}";
 }

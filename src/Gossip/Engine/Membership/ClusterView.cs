@@ -10,6 +10,8 @@ namespace Gossip;
 /// </summary>
 public sealed class ClusterView
 {
+    private ILookup<string, ClusterMember>? _byName;
+
     /// <summary>Creates a view from members in any order, for a test. The member with <see cref="ClusterMember.IsLocal"/> is <see cref="Local"/>.</summary>
     public ClusterView(params IEnumerable<ClusterMember> members)
     {
@@ -75,6 +77,15 @@ public sealed class ClusterView
         return null;
     }
 
+    /// <summary>Finds a member by the text that logs and tools show for it (see <see cref="NodeId.DisplayName"/>).</summary>
+    /// <param name="name">The text, such as <c>web-1</c>; case-sensitive.</param>
+    /// <returns>The member, or null if the text fits no member, or several.</returns>
+    public ClusterMember? FindByName(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return Members.Where(member => DisplayNameOf(member) == name).ToList() is [var only] ? only : null;
+    }
+
     /// <summary>Gets the members that are in the given state.</summary>
     /// <param name="state">The state of the members to return.</param>
     /// <returns>The members, in order of their identity.</returns>
@@ -98,4 +109,11 @@ public sealed class ClusterView
     /// <exception cref="ArgumentNullException"><paramref name="key"/> is null. Thrown when the result is enumerated.</exception>
     public IEnumerable<ClusterMember> WithMetadata(string key, MetadataValue value) =>
         Present.Where(member => member.Metadata.TryGetValue(key, out var found) && found.Equals(value));
+
+    /// <summary>Looks up a name for <see cref="Primitives.NodeNames"/>.</summary>
+    internal (string Name, ulong Generation)? FindName(NodeId id) =>
+        Find(id) is { OwnName: not null } member ? (DisplayNameOf(member), member.Instance.Generation) : null;
+
+    private string DisplayNameOf(ClusterMember member) =>
+        member.OwnName is { } name && (_byName ??= Members.ToLookup(static other => other.Name))[name].Count() > 1 ? $"{name}~{member.Id.Prefix}" : member.Name;
 }

@@ -57,6 +57,9 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>Whether this node knows that <see cref="Facts"/> has a newer version, and is waiting for the rumour before it requests the changes.</summary>
     public bool IsAwaitingFacts { get; set; }
 
+    /// <summary>Whether the first statement about this generation reported that the member has facts.</summary>
+    public bool HasAnnouncedFacts { get; set; }
+
     /// <summary>The time at which the outstanding request for the member's facts times out, in engine ticks.</summary>
     public long FactsRequestDeadline { get; set; }
 

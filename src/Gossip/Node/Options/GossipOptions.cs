@@ -33,6 +33,7 @@ public class GossipOptions
     /// The identity of the node, which must be unique and stay the same across restarts. It is a UUID, or any name of 1 to 128 characters, such as the pod or
     /// machine name. Default: null. Without this option, a member with a <see cref="TableOptions.DataDirectory"/> stores its identity in that directory, so
     /// the identity survives a change of address. Any other member derives its identity from <see cref="ClusterName"/> and its advertised address.
+    /// A name also appears in logs, errors and tools (see <see cref="ClusterMember.Name"/>).
     /// </summary>
     public string? NodeId { get; set; }
 

@@ -132,7 +132,7 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
     {
         foreach (var result in results.Where(static result => result.Succeeded))
         {
-            GossipLog.Joined(logger, UntrustedText.Clean(result.Address), result.By);
+            GossipLog.Joined(logger, UntrustedText.Clean(result.Address));
         }
 
         var isAlone = !results.Any(static result => result.Succeeded)

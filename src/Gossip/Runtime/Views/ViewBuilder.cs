@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Engine;
+using Gossip.Primitives;
 
 namespace Gossip.Runtime;
 
@@ -8,6 +9,12 @@ internal static class ViewBuilder
 {
     /// <summary>The key under which a node gossips its application version, among the library's internal values.</summary>
     public const string ApplicationVersionKey = "app-version";
+
+    /// <summary>The key under which a node gossips its name, among the library's internal values.</summary>
+    public const string NameKey = "name";
+
+    /// <summary>The length at which a received name is cut. It is the length of the longest name that a node can be given.</summary>
+    private const int MaxNameLength = 128;
 
     public static ClusterView Build(MemberTable table, long version)
     {
@@ -39,5 +46,9 @@ internal static class ViewBuilder
         Metadata = member.Facts.Metadata,
         SystemFacts = member.Facts.System,
         ApplicationVersion = member.Facts.TryGet(FactKind.System, ApplicationVersionKey, out var version) ? version.ToString() ?? "" : "",
+        OwnName = member.Facts.TryGet(FactKind.System, NameKey, out var name) && name.TryGet(out string? text) && !string.IsNullOrWhiteSpace(text)
+            ? UntrustedText.Clean(text, MaxNameLength).Trim()
+            : null,
+        AwaitsFacts = member.HasAnnouncedFacts && member.Facts.Version == 0,
     };
 }
