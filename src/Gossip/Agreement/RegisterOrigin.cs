@@ -1,3 +1,5 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -6,7 +8,8 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <param name="Lineage">The register.</param>
 /// <param name="Configuration">Its voters, as far as they are known.</param>
-internal sealed record RegisterOrigin(Lineage Lineage, Configuration Configuration)
+[WireMessage]
+internal sealed partial record RegisterOrigin([Field(1, IsRequired = true)] Lineage Lineage, [Field(2)] Configuration Configuration)
 {
     /// <summary>The epoch that a new register starts in.</summary>
     public const int FirstEpoch = 1;

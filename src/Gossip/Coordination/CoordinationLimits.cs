@@ -29,6 +29,9 @@ internal static class CoordinationLimits
     /// </summary>
     public const int Overhead = 48;
 
+    /// <summary>The highest number or time (in ticks) in an operation, so that no sum of two overflows.</summary>
+    public const long MaxNumber = long.MaxValue / 2;
+
     /// <summary>The default duration of a lease after a renewal.</summary>
     public static readonly TimeSpan DefaultLeaseTime = TimeSpan.FromSeconds(10);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
@@ -9,10 +10,32 @@ namespace Gossip.Coordination;
 /// A number whose meaning depends on the operation. It is the number of a new lease, the fencing token of a granted lock, or the sum after an
 /// <see cref="AddToEntry"/>.
 /// </param>
-internal sealed record CoordinationResult(CoordinationOutcome Outcome, long Version, long Number = 0)
+[WireMessage]
+internal sealed partial record CoordinationResult(
+    [Field(1)] CoordinationOutcome Outcome, [Field(2, IsSigned = true)] long Version, [Field(3, IsSigned = true)] long Number = 0)
 {
     /// <summary>After a <see cref="RenewLease"/>: the locks that the lease holds, and was granted after <see cref="RenewLease.ListsAfter"/>.</summary>
+    [Field(4)]
     public ImmutableArray<LockGrant> HeldLocks { get; init; } = [];
+
+    /// <summary>Reads one grant. A malformed grant does not spoil the result: its fields before the damage count.</summary>
+    private static bool TryReadHeldLocks(ReadOnlySpan<byte> bytes, ImmutableArray<LockGrant>.Builder held)
+    {
+        ulong token = 0, request = 0;
+        var reader = new WireReader(bytes);
+        while (reader.Next())
+        {
+            if (reader.Field is LockGrant.TokenField or LockGrant.RequestField)
+            {
+                reader.Read(ref reader.Field == LockGrant.TokenField ? ref token : ref request);
+            }
+        }
+
+        held.Add(new LockGrant((long)token, Request: (long)request));
+        return true;
+    }
+
+    private bool IsWellFormed() => Outcome <= CoordinationOutcome.Unsupported;
 }
 
 /// <summary>The outcome of an operation. The numeric values are part of the wire format.</summary>

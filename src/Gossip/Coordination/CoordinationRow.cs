@@ -16,9 +16,6 @@ namespace Gossip.Coordination;
 /// </remarks>
 internal static class CoordinationRow
 {
-    private const int LineageField = 1;
-    private const int ConfigurationField = 2;
-
     private const byte RowVersion = 1;
     private const string PlaceholderSiloAddress = "0.0.0.0:0@0";
     private const byte DeadStatus = 6;
@@ -33,7 +30,7 @@ internal static class CoordinationRow
         using (var writer = new BinaryWriter(bytes, Encoding.UTF8))
         {
             WritePrefix(writer);
-            writer.Write(Convert.ToBase64String(Encode(origin)));
+            writer.Write(Convert.ToBase64String(WireEncoding.Encode(origin, RegisterOrigin.Write)));
             writer.Write(0); // update zone
             writer.Write(0); // fault zone
             writer.Write(StartTime);
@@ -57,7 +54,7 @@ internal static class CoordinationRow
         using var reader = new BinaryReader(new MemoryStream(row[(int)prefix.Length..].ToArray()), Encoding.UTF8);
         try
         {
-            return Decode(Convert.FromBase64String(reader.ReadString()));
+            return RegisterOrigin.TryRead(Convert.FromBase64String(reader.ReadString()), out var origin) ? origin : null;
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or IOException)
         {
@@ -78,30 +75,5 @@ internal static class CoordinationRow
         writer.Write(true); // silo name
         writer.Write("locks and store");
         writer.Write(true); // role name
-    }
-
-    private static byte[] Encode(RegisterOrigin origin) => WireEncoding.Encode(origin, static (ref WireWriter writer, RegisterOrigin item) =>
-    {
-        AgreementFields.Write(ref writer, LineageField, item.Lineage);
-        AgreementFields.Write(ref writer, ConfigurationField, item.Configuration);
-    });
-
-    private static RegisterOrigin? Decode(ReadOnlySpan<byte> bytes)
-    {
-        var lineage = default(Lineage);
-        Configuration? configuration = null;
-        var good = true;
-        var reader = new WireReader(bytes);
-        while (good && reader.Next())
-        {
-            good = reader.Field switch
-            {
-                LineageField => AgreementFields.TryReadLineage(reader.Bytes, out lineage),
-                ConfigurationField => AgreementFields.TryReadConfiguration(reader.Bytes, out configuration),
-                _ => true,
-            };
-        }
-
-        return good && !reader.Malformed && !lineage.IsNone && configuration is not null ? new RegisterOrigin(lineage, configuration) : null;
     }
 }

@@ -34,7 +34,7 @@ internal sealed class AgreementLinks(
                 new AgreementMessage(generation, proposal),
             MessageKind.ProposalAnswer when _proposalFormat.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self =>
                 new AgreementMessage(generation, answer),
-            MessageKind.Turn when TurnFormat.TryRead(body, out var turn) => new AgreementMessage(generation, turn),
+            MessageKind.Turn when TurnMessage.TryRead(body, out var turn) => new AgreementMessage(generation, turn),
             MessageKind.Event when generation == self.Generation => new AgreementMessage(generation, new RegisterEvent(body.ToArray())),
             _ => null,
         };
@@ -49,8 +49,8 @@ internal sealed class AgreementLinks(
     public bool Send(ProposalAnswer answer) => Send(answer.Id.Session, MessageKind.ProposalAnswer, ProposalFormat.Encode(answer));
 
     public bool Send(NodeId to, TurnMessage message) => message.Step == TurnStep.Grant
-        ? Send(message.Turn.Owner, MessageKind.Turn, TurnFormat.Encode(message)) // the owner may be a client
-        : Send(to, MessageKind.Turn, message.Turn.Owner.Generation, TurnFormat.Encode(message));
+        ? Send(message.Turn.Owner, MessageKind.Turn, message.Encode()) // the owner may be a client
+        : Send(to, MessageKind.Turn, message.Turn.Owner.Generation, message.Encode());
 
     /// <summary>
     /// Sends a message to a specific generation of a node. Clients are not in the cluster view, so a client gets the message on the connection that it

@@ -1,4 +1,5 @@
 using Gossip.Tables;
+using Gossip.Wire;
 
 namespace Gossip;
 
@@ -22,6 +23,7 @@ public readonly record struct TableVersion
     /// The number of the version. It is 0 before the first commit, rises by one with each commit, and never falls. It can jump only at the first commit (see
     /// <see cref="TableOptions.VersionFloor"/>), and when a successor replaces a lost table (see <see cref="TableRecovery"/>).
     /// </summary>
+    [Field(2)]
     public int Number { get; }
 
     /// <summary>Opaque text that differs for each commit. Never null.</summary>
@@ -30,5 +32,6 @@ public readonly record struct TableVersion
     /// <summary>
     /// The counter behind the etag. It counts the commits since the cluster's first table was created, and jumps when a successor replaces a lost table.
     /// </summary>
+    [Field(3)]
     internal long Stamp { get; }
 }

@@ -5,11 +5,29 @@ internal delegate void WireBody<in T>(ref WireWriter writer, T item);
 /// <summary>Encodes an item of unknown size. It starts with a small buffer and doubles it until the item fits.</summary>
 internal static class WireEncoding
 {
-    private const int InitialSize = 256;
+    public const int GuidSize = 16;
+    public const int InstanceIdField = 1;
+    public const int InstanceGenerationField = 2;
+
+    /// <summary>The size of the first buffer, unless the item is known to be larger. It is on the stack, so a small item costs one allocation.</summary>
+    private const int InitialSize = 1024;
+
     private const int GrowthFactor = 2;
 
     public static byte[] Encode<T>(T item, WireBody<T> write, int sizeHint = InitialSize)
     {
+        if (sizeHint <= InitialSize)
+        {
+            var writer = new WireWriter(stackalloc byte[InitialSize]);
+            write(ref writer, item);
+            if (!writer.Overflowed)
+            {
+                return writer.Written.ToArray();
+            }
+
+            sizeHint = InitialSize * GrowthFactor;
+        }
+
         for (var size = sizeHint; ; size = checked(size * GrowthFactor))
         {
             var buffer = new byte[size];

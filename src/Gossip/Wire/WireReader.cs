@@ -127,6 +127,37 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
         }
     }
 
+    public void Read(ref Guid value)
+    {
+        if (Expect(Bytes.Length == WireEncoding.GuidSize))
+        {
+            value = new Guid(Bytes, bigEndian: true);
+        }
+    }
+
+    public void Read(ref NodeInstance value)
+    {
+        var (id, generation) = (default(NodeId), 0UL);
+        var inner = new WireReader(Bytes);
+        while (inner.Next())
+        {
+            switch (inner.Field)
+            {
+                case WireEncoding.InstanceIdField:
+                    inner.Read(ref id);
+                    break;
+                case WireEncoding.InstanceGenerationField:
+                    inner.Read(ref generation);
+                    break;
+            }
+        }
+
+        if (Expect(!inner.Malformed))
+        {
+            value = new NodeInstance(id, generation);
+        }
+    }
+
     public void Read(ref NodeEndpoint value)
     {
         NodeEndpoint read = default;
@@ -151,6 +182,13 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
         {
             value = Encoding.UTF8.GetString(Bytes);
         }
+    }
+
+    /// <summary>Reads text, and counts invalid UTF-8 as malformed. Decoding replaces it with U+FFFD, so re-encoding would give different bytes.</summary>
+    public void ReadExact(ref string value, int maxBytes)
+    {
+        Read(ref value, maxBytes);
+        Expect(!value.Contains('\uFFFD', StringComparison.Ordinal));
     }
 
     private bool Expect(bool condition)

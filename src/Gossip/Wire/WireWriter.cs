@@ -104,6 +104,21 @@ internal ref struct WireWriter(Span<byte> buffer)
         }
     }
 
+    public void Guid(int field, Guid value)
+    {
+        Span<byte> bytes = stackalloc byte[WireEncoding.GuidSize];
+        value.TryWriteBytes(bytes, bigEndian: true, out _);
+        Bytes(field, bytes);
+    }
+
+    public void Instance(int field, NodeInstance value)
+    {
+        var mark = Begin(field);
+        Id(WireEncoding.InstanceIdField, value.Id);
+        Number(WireEncoding.InstanceGenerationField, value.Generation);
+        End(mark);
+    }
+
     public void Endpoint(int field, in NodeEndpoint value)
     {
         Span<byte> bytes = stackalloc byte[EndpointFormat.MaxSize];

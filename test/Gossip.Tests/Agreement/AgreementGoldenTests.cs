@@ -62,7 +62,7 @@ public sealed class AgreementGoldenTests
 
     [Fact]
     public void Turn_message_keeps_its_encoding() =>
-        Assert.Equal("080212150a10000102030405060708090a0b0c0d0e0f10a2221805", Convert.ToHexStringLower(TurnFormat.Encode(new TurnMessage(TurnStep.Grant, new Turn(Life, 5)))));
+        Assert.Equal("080212150a10000102030405060708090a0b0c0d0e0f10a2221805", Convert.ToHexStringLower(new TurnMessage(TurnStep.Grant, new Turn(Life, 5)).Encode()));
 
     [Fact]
     public void Agreement_packet_keeps_its_encoding() => Assert.Equal(

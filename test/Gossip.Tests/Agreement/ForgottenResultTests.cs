@@ -130,7 +130,7 @@ public sealed class ForgottenResultTests
     private static Change Insert(ulong sequence, TableVersion version) => new(
         new ChangeId(AgreementCluster.Life(1), sequence), 1, TableFormat.Encode(new InsertRow(version, $"{sequence}", new byte[1], IsTerminal: false, Floor: 0)));
 
-    private static Batch Reread(Batch batch) => BatchFormat.TryRead(batch.Encoded.Span, out var read) ? read : throw new InvalidDataException();
+    private static Batch Reread(Batch batch) => Batch.TryRead(batch.Encoded.Span, out var read) ? read : throw new InvalidDataException();
 
     private static RegisterValue Reread(RegisterValue value) =>
         new ValueFormat(TableFormat.Instance).TryRead(value.Encoded.Span, out var read) ? read : throw new InvalidDataException();

@@ -70,7 +70,7 @@ public sealed partial class RoomDependencyTests
     }
 
     /// <summary>Compiles the source without the source generators. Their code adds no dependency between rooms.</summary>
-    private static CSharpCompilation Compile()
+    internal static CSharpCompilation Compile()
     {
         var trees = Directory.EnumerateFiles(Source, "*.cs", SearchOption.AllDirectories)
             .Where(static path => !Path.GetRelativePath(Source, path).StartsWith("obj", StringComparison.Ordinal) && !Path.GetRelativePath(Source, path).StartsWith("bin", StringComparison.Ordinal))

@@ -53,9 +53,9 @@ public sealed class AgreementParserFuzzTests
     });
 
     [Fact]
-    public void Turn_parser_reads_or_refuses_any_bytes() => Fuzz.Run("turn", [TurnFormat.Encode(new TurnMessage(TurnStep.Request, new Turn(AgreementCluster.Life(3), 4)))], 0, 0, static input =>
+    public void Turn_parser_reads_or_refuses_any_bytes() => Fuzz.Run("turn", [new TurnMessage(TurnStep.Request, new Turn(AgreementCluster.Life(3), 4)).Encode()], 0, 0, static input =>
     {
-        if (TurnFormat.TryRead(input, out var message))
+        if (TurnMessage.TryRead(input, out var message))
         {
             Assert.True(message.Step is >= TurnStep.Request and <= TurnStep.End);
         }

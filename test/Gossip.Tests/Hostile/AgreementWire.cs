@@ -174,7 +174,7 @@ internal sealed class AgreementWire
                 .. outbox.Replies.Where(item => item.Reply is not null).Select(item => (item.To.Id, MessageKind.AcceptorReply, item.To.Generation, AgreementFormat.Encode(item.Reply!))),
                 .. outbox.Proposals.Select(item => (item.To, MessageKind.Proposal, self.Generation, ProposalFormat.Encode(item.Proposal))),
                 .. outbox.Answers.Select(item => (item.Id.Session.Id, MessageKind.ProposalAnswer, item.Id.Session.Generation, ProposalFormat.Encode(item))),
-                .. outbox.Turns.Select(item => (item.To, MessageKind.Turn, item.Message.Turn.Owner.Generation, TurnFormat.Encode(item.Message))),
+                .. outbox.Turns.Select(item => (item.To, MessageKind.Turn, item.Message.Turn.Owner.Generation, item.Message.Encode())),
             ];
             Conclude(node);
             foreach (var (to, kind, life, body) in said)

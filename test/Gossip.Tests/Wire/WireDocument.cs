@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Gossip.Tests.Wire;
 
-/// <summary>Reads the packets of docs/wire.md and the schema of gossip.proto.</summary>
+/// <summary>Reads the dumps of docs/wire.md and docs/disk.md, and the schema of gossip.proto.</summary>
 internal static partial class WireDocument
 {
-    private static readonly string Text = RepositoryFile.Read("docs", "wire.md");
+    private static readonly string Text = RepositoryFile.Read("docs", "wire.md") + RepositoryFile.Read("docs", "disk.md");
 
     /// <summary>The bytes of an annotated dump: on each line the hexadecimal digits up to the remark, which two spaces begin.</summary>
     public static byte[] Dump(string name)
@@ -34,12 +34,19 @@ internal static partial class WireDocument
         return messages;
     }
 
+    /// <summary>For each message with kinds, the messages that describe those kinds.</summary>
+    public static Dictionary<(string Message, ulong Kind), string> Kinds() => KindLine().Matches(RepositoryFile.Read("src", "Gossip", "Wire", "gossip.proto"))
+        .ToDictionary(line => (line.Groups["of"].Value, ulong.Parse(line.Groups["kind"].ValueSpan, null)), line => line.Groups["name"].Value);
+
     private static string Hex(string name)
     {
         var start = Text.IndexOf($"```hex {name}\n", StringComparison.Ordinal);
         var begin = Text.IndexOf('\n', start) + 1;
-        return start < 0 ? throw new InvalidDataException($"docs/wire.md has no block 'hex {name}'.") : Text[begin..Text.IndexOf("```", begin, StringComparison.Ordinal)];
+        return start < 0 ? throw new InvalidDataException($"The docs have no block 'hex {name}'.") : Text[begin..Text.IndexOf("```", begin, StringComparison.Ordinal)];
     }
+
+    [GeneratedRegex(@"message (?<name>\w+) \{[^}]*// (?<kind>\d+), of (?<of>\w+)")]
+    private static partial Regex KindLine();
 
     [GeneratedRegex(" {2,}.*$")]
     private static partial Regex Remark();
@@ -47,6 +54,6 @@ internal static partial class WireDocument
     [GeneratedRegex(@"^message (?<name>\w+) \{")]
     private static partial Regex MessageLine();
 
-    [GeneratedRegex(@"^ +(?<repeated>repeated )?(?<type>\w+) \w+ = (?<number>\d+);")]
+    [GeneratedRegex(@"^ +(?<repeated>repeated )?(?<type>\w+) \w+ = (?<number>\d+)[; ]")]
     private static partial Regex FieldLine();
 }

@@ -1,18 +1,34 @@
+using Gossip.Agreement;
+using Gossip.Coordination;
+using Gossip.Operations;
+using Gossip.Security;
+using Gossip.Topics;
 using Gossip.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Wire;
 
-/// <summary>Compares docs/wire.md and gossip.proto with the code.</summary>
+/// <summary>Compares docs/wire.md, docs/disk.md and gossip.proto with the code.</summary>
 public class WireDocumentTests
 {
     private const string Root = "Packet";
 
     private static readonly Dictionary<string, Dictionary<int, (string Type, bool Repeated)>> Schema = WireDocument.Schema();
+    private static readonly Dictionary<(string Message, ulong Kind), string> Kinds = WireDocument.Kinds();
 
     [Fact]
     public void Ping_matches_the_documented_bytes() =>
         Assert.Equal(Convert.ToHexStringLower(GoldenPackets.Ping()), Convert.ToHexStringLower(WireDocument.Dump("Ping")));
+
+    [Fact]
+    public void Identity_file_matches_the_documented_bytes()
+    {
+        var (store, token) = (Guid.Parse("a0a1a2a3a4a5a6a7a8a9aaabacadaeaf"), Guid.Parse("b0b1b2b3b4b5b6b7b8b9babbbcbdbebf"));
+        var node = NodeId.Read(Convert.FromHexString("000102030405060708090a0b0c0d0e0f"));
+        var identity = new StoreIdentity(StoreIdentity.CurrentVersion, store, node, OpenCount: 2, IsOutdated: false, token, new("orders", "eu", "web-1"));
+
+        Assert.Equal(Convert.ToHexStringLower(LogFrame.Encode(0, identity.Encode())), Convert.ToHexStringLower(WireDocument.Dump("Identity")));
+    }
 
     [Fact]
     public void Documented_schema_has_exactly_the_message_kinds_of_the_code()
@@ -31,9 +47,35 @@ public class WireDocumentTests
             Check(name, Root, bytes.AsSpan(PacketHeader.Size), used);
         }
 
+        foreach (var (message, bytes) in Bodies())
+        {
+            Check(message, message, bytes, used);
+        }
+
         // The packets must exercise the schema, or the check above would prove little.
         string[] unused = [.. from message in Schema from number in message.Value.Keys where !used.Contains((message.Key, number)) select $"{message.Key}.{number}"];
         Assert.Equal(NotWritten.Order(StringComparer.Ordinal), unused.Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Encodes the messages that a packet or a file holds as bytes.</summary>
+    private static IEnumerable<(string Message, byte[] Bytes)> Bodies()
+    {
+        var (node, time, random) = (NodeId.Read([.. Enumerable.Repeat((byte)1, NodeId.Size)]), DateTimeOffset.UnixEpoch, new RandomValues(seed: 1));
+        var key = new RingKey(new byte[32], GossipCipher.ChaCha20Poly1305);
+        var activity = new NodeActivity { MessagesSent = 1, MessagesReceived = 1, HandlerErrors = 1, MessagesWaiting = 1, HandlersRunning = 1, HealthScore = 1 };
+        return
+        [
+            .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
+            ("LogRecords", DirectoryStore.Encode([random.Record()])),
+            ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
+            ("Interests", InterestFormat.EncodeChanges(1, [new InterestChange(new Interest("a", "g"), IsWithdrawn: true)]).ToArray()),
+            ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1) }.Encode().ToArray()),
+            ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
+            ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
+            ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time }).Encode()),
+            ("Explanation", RemoteExplanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
+            ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
+        ];
     }
 
     /// <summary>
@@ -44,15 +86,30 @@ public class WireDocumentTests
     [
         "Member.11", "Member.12", "Member.13", "MetadataValue.2", "MetadataValue.3", "MetadataValue.4", "MetadataValue.6", "MetadataValue.7", "MetadataValue.8",
         "JoinReply.6", "JoinReply.7", "SyncEntry.3", "SyncEntry.6", "Envelope.7", "Answer.7", "Answer.9", "Answer.13",
+        "OperationHeader.1", "OperationHeader.3", "OperationHeader.19", // only read
     ];
 
     private static void Check(string packet, string message, ReadOnlySpan<byte> body, HashSet<(string Message, int Field)> used)
     {
+        for (var kinds = new WireReader(body); kinds.Next();)
+        {
+            if (kinds.Field == 1 && Kinds.TryGetValue((message, kinds.Number), out var kind))
+            {
+                used.Add((message, 1));
+                message = kind;
+            }
+        }
+
         HashSet<int> seen = [];
         var reader = new WireReader(body);
         while (reader.Next())
         {
             var number = reader.Field;
+            if (number is 30 or 31 && DeclaredFormat.All.Keys.Append("LogRecords").Contains(packet))
+            {
+                continue; // the unknown fields of RandomValues
+            }
+
             Assert.True(Schema[message].TryGetValue(number, out var field), $"{packet}: the schema has no field {number} in {message}.");
             Assert.True(reader.Type == TypeOf(field.Type), $"{packet}: field {number} of {message} is {reader.Type}, not {field.Type}.");
             Assert.True(seen.Add(number) || field.Repeated, $"{packet}: field {number} of {message} is not repeated.");
@@ -68,7 +125,7 @@ public class WireDocumentTests
 
     private static WireType TypeOf(string type) => type switch
     {
-        "uint64" or "uint32" or "sint64" or "sint32" or "bool" => WireType.Varint,
+        "uint64" or "int64" or "uint32" or "sint64" or "sint32" or "bool" => WireType.Varint,
         "fixed64" or "double" => WireType.Fixed64,
         _ => WireType.Bytes,
     };

@@ -1,42 +1,51 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>
 /// A log record of one change to an acceptor's state. It must be durable before the reply to its request, or any later reply, is sent. After a restart, the
 /// records are replayed in order.
 /// </summary>
-internal abstract record AcceptorRecord;
+[WireMessage, KindField(1, typeof(int))]
+internal abstract partial record AcceptorRecord;
 
 /// <summary>The acceptor promised to reject all lower ballots.</summary>
-internal sealed record PromiseRecord(Ballot Ballot) : AcceptorRecord;
+[WireKind(1)]
+internal sealed record PromiseRecord([Field(2)] Ballot Ballot) : AcceptorRecord;
 
 /// <summary>The acceptor accepted a value, and promised the next ballot of its proposer. A standby records its copies in the same way.</summary>
-internal sealed record AcceptRecord(Ballot Ballot, Ballot NextBallot, ValueDelta Delta) : AcceptorRecord
+[WireKind(2)]
+internal sealed record AcceptRecord([Field(2)] Ballot Ballot, [Field(3)] Ballot NextBallot, [Field(4)] ValueDelta Delta) : AcceptorRecord
 {
     /// <summary>The accepted value, if it was already computed from the delta.</summary>
     public RegisterValue? Value { get; init; }
 }
 
 /// <summary>The acceptor entered an epoch, or learned of one in which it is not a voter.</summary>
-internal sealed record InstallRecord(Ballot Accepted, RegisterValue Value) : AcceptorRecord;
+[WireKind(3)]
+internal sealed record InstallRecord([Field(2)] Ballot Accepted, [Field(5)] RegisterValue Value) : AcceptorRecord;
 
 /// <summary>The acceptor took a slot in a list of bootstrap nodes, and left its previous register, if any.</summary>
-internal sealed record BindRecord(Guid BootstrapList, AcceptorId VoterId, RegisterValue Value) : AcceptorRecord;
+[WireKind(4, Order = [1, 6, 7, 5])]
+internal sealed record BindRecord([Field(6)] Guid BootstrapList, [Field(7)] AcceptorId VoterId, [Field(5)] RegisterValue Value) : AcceptorRecord;
 
 /// <summary>
 /// The acceptor's node uses a register in which the acceptor does not vote. If the acceptor had another register, it has left that register, and keeps the
 /// last value only to report it to other nodes.
 /// </summary>
-internal sealed record LeaveRecord(Lineage Lineage, Configuration Configuration) : AcceptorRecord;
+[WireKind(6)]
+internal sealed record LeaveRecord([Field(10)] Lineage Lineage, [Field(11)] Configuration Configuration) : AcceptorRecord;
 
 /// <summary>
 /// The complete durable state of the acceptor, which supersedes all earlier records. See <see cref="Acceptor"/> for the meaning of the fields.
 /// </summary>
+[WireKind(5, Order = [1, 6, 7])]
 internal sealed record CheckpointRecord(
-    Guid BootstrapList,
-    AcceptorId VoterId,
-    Ballot Accepted,
-    Ballot Promised,
-    RegisterValue? Value,
-    RegisterValue? PreviousValue = null,
-    Ballot PreviousBallot = default,
-    LeaveRecord? FollowedRegister = null) : AcceptorRecord;
+    [Field(6)] Guid BootstrapList,
+    [Field(7)] AcceptorId VoterId,
+    [Field(2)] Ballot Accepted,
+    [Field(3)] Ballot Promised,
+    [Field(5)] RegisterValue? Value,
+    [Field(8)] RegisterValue? PreviousValue = null,
+    [Field(9, When = nameof(CheckpointRecord.PreviousValue))] Ballot PreviousBallot = default,
+    [Inline] LeaveRecord? FollowedRegister = null) : AcceptorRecord;

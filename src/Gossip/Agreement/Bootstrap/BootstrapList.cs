@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -27,7 +28,7 @@ internal sealed class BootstrapList
         var name = parent == Guid.Empty ? $"gossip-founders\0{cluster}" : $"gossip-successors\0{parent:N}\0{cluster}";
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(Encoding.UTF8.GetBytes($"{name}\0{string.Join('\0', Entries)}"), hash);
-        Id = new Guid(hash[..AgreementFields.GuidSize], bigEndian: true);
+        Id = new Guid(hash[..WireEncoding.GuidSize], bigEndian: true);
         _voters = [.. Entries.Select((_, index) => CreateVoter(index))];
         Configuration = Configuration.Of(0, _voters);
     }
@@ -63,7 +64,7 @@ internal sealed class BootstrapList
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"gossip-founding-seat\0{Id:N}\0{index}")), hash);
-        Span<byte> store = stackalloc byte[AgreementFields.GuidSize];
+        Span<byte> store = stackalloc byte[WireEncoding.GuidSize];
         store.Clear();
         BinaryPrimitives.WriteInt32BigEndian(store[^sizeof(int)..], index + 1);
         return new AcceptorId(NodeId.Read(hash), new Guid(store, bigEndian: true));

@@ -1,24 +1,31 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
 /// <summary>A request to one Paxos acceptor in one epoch. An epoch is the period in which one list of voters applies.</summary>
-internal abstract record AcceptorRequest
+[WireMessage, KindField(1, typeof(ulong))]
+[IgnoredField(12, typeof(Configuration)), IgnoredField(14, typeof(long)), IgnoredField(15, typeof(TimeSpan))] // those of a reply
+internal abstract partial record AcceptorRequest
 {
     /// <summary>The register and epoch. The request is not valid in any other epoch.</summary>
+    [Inline]
     public RegisterId Register { get; init; }
 
     /// <summary>The addressed acceptor. A different store on the same node must not answer in its name.</summary>
+    [Field(4)]
     public AcceptorId To { get; init; }
 
     /// <summary>A number that the reply echoes, so that the sender can match the two.</summary>
+    [Field(5)]
     public ulong Tag { get; init; }
 }
 
 /// <summary>Asks the acceptor to promise to reject all lower ballots, and to report the value that it last accepted (phase 1).</summary>
 /// <param name="Ballot">The ballot.</param>
 /// <param name="Known">The position (revision and digest) of the proposer's value, so that only the difference is sent.</param>
-internal sealed record Prepare(Ballot Ballot, Position Known) : AcceptorRequest;
+[WireKind(1)]
+internal sealed record Prepare([Field(6)] Ballot Ballot, [Field(8)] Position Known) : AcceptorRequest;
 
 /// <summary>Asks the acceptor to accept a value (phase 2).</summary>
 /// <param name="Ballot">The ballot.</param>
@@ -28,12 +35,18 @@ internal sealed record Prepare(Ballot Ballot, Position Known) : AcceptorRequest;
 /// </param>
 /// <param name="Delta">The value, as a delta from the value that the acceptor is expected to have.</param>
 /// <param name="Note">The body of a <see cref="RoundNote"/> for the next coordinator, or empty.</param>
-internal sealed record Accept(Ballot Ballot, Ballot NextBallot, ValueDelta Delta, ReadOnlyMemory<byte> Note = default) : AcceptorRequest;
+[WireKind(2)]
+internal sealed record Accept(
+    [Field(6)] Ballot Ballot,
+    [Field(7)] Ballot NextBallot,
+    [Field(9)] ValueDelta Delta,
+    [Field(16, IsOptional = true)] ReadOnlyMemory<byte> Note = default) : AcceptorRequest;
 
 /// <summary>Asks for the accepted value, without changing the acceptor's state.</summary>
 /// <param name="Known">The position of the reader's value.</param>
 /// <param name="WantsDelta">Whether to send the delta from the reader's value. The reader needs it from only one acceptor.</param>
-internal sealed record Query(Position Known, bool WantsDelta) : AcceptorRequest;
+[WireKind(3)]
+internal sealed record Query([Field(8)] Position Known, [Field(11)] bool WantsDelta) : AcceptorRequest;
 
 /// <summary>
 /// Sends the value to a future voter before the current epoch is sealed (ended). This ensures that an epoch never starts with voters that cannot receive the
@@ -41,7 +54,8 @@ internal sealed record Query(Position Known, bool WantsDelta) : AcceptorRequest;
 /// </summary>
 /// <param name="Chosen">The ballot in which the value was chosen.</param>
 /// <param name="Value">The value.</param>
-internal sealed record Stage(Ballot Chosen, RegisterValue Value) : AcceptorRequest;
+[WireKind(4)]
+internal sealed record Stage([Field(6)] Ballot Chosen, [Field(10)] RegisterValue Value) : AcceptorRequest;
 
 /// <summary>
 /// Moves an acceptor into a new epoch, once the value that seals the previous epoch has been chosen. The request carries the first value of the new epoch, or
@@ -49,22 +63,31 @@ internal sealed record Stage(Ballot Chosen, RegisterValue Value) : AcceptorReque
 /// </summary>
 /// <param name="Accepted">The ballot of the value. None for the first value.</param>
 /// <param name="Value">The value.</param>
-internal sealed record Install(Ballot Accepted, RegisterValue Value) : AcceptorRequest;
+[WireKind(5)]
+internal sealed record Install([Field(6)] Ballot Accepted, [Field(10)] RegisterValue Value) : AcceptorRequest;
 
 /// <summary>
 /// Tells a voter that an operator has given up another voter, which then loses its seat even without a replacement. There is no reply: the sender waits for
 /// the next epoch.
 /// </summary>
 /// <param name="Voter">The voter to remove.</param>
-internal sealed record RemoveVoter(AcceptorId Voter) : AcceptorRequest;
+[WireKind(7)]
+internal sealed record RemoveVoter([Field(13)] AcceptorId Voter) : AcceptorRequest;
 
 /// <summary>A register value in transit: either the batches of changes that produce it from an earlier value, or the whole value.</summary>
 /// <param name="Base">The position of the earlier value that the batches apply to.</param>
 /// <param name="Batches">The batches in order.</param>
 /// <param name="Full">The whole value, or null if batches are sent instead.</param>
 /// <param name="After">The position of the resulting value.</param>
-internal sealed record ValueDelta(Position Base, ImmutableArray<Batch> Batches, RegisterValue? Full, Position After)
+[WireMessage]
+internal sealed partial record ValueDelta(
+    [Field(1)] Position Base, [Field(2)] ImmutableArray<Batch> Batches, [Field(3)] RegisterValue? Full, [Field(4)] Position After)
 {
+    private const int Overhead = 256;
+
+    /// <summary>An upper bound of the encoded size.</summary>
+    internal int SizeHint => Overhead + (Full?.Encoded.Length ?? 0) + Batches.Sum(static batch => batch.Encoded.Length + Overhead);
+
     public static ValueDelta Of(RegisterValue full) => new(Position.None, [], full, full.Position);
 
     /// <summary>Applies the delta to <paramref name="held"/>. Returns null if that does not produce the value at <see cref="After"/>.</summary>

@@ -1,3 +1,5 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>A client's request to a proposer to decide a change.</summary>
@@ -10,10 +12,21 @@ namespace Gossip.Agreement;
 /// The <see cref="RegisterValue.Serial"/> of a value that was chosen before any attempt could apply the change. The proposer refuses the change if a later
 /// result has been forgotten. Null if the client has an older library version, whose changes are not checked.
 /// </param>
-internal sealed record Proposal(Change Change, TimeSpan Remaining, bool TakeOver, Position Known, Guid Register = default, long? After = null)
+[WireMessage]
+internal sealed partial record Proposal(
+    [Field(1)] Change Change,
+    [Field(2)] TimeSpan Remaining,
+    [Field(3)] bool TakeOver,
+    [Field(4)] Position Known,
+    [Field(5, IsOptional = true)] Guid Register = default,
+    long? After = null)
 {
     /// <summary>The value of <see cref="After"/> while the client has no recent serial. The proposer answers with one, and does not apply the change.</summary>
     public const long NoSerial = 0;
+
+    /// <summary>Holds <see cref="After"/> plus one, because a field with 0 is not written.</summary>
+    [Field(6)]
+    private long AfterPlusOne { get => After + 1 ?? 0; init => After = value == 0 ? null : value - 1; }
 }
 
 /// <summary>A proposer's answer to a <see cref="Proposal"/>.</summary>
@@ -27,11 +40,12 @@ internal sealed record Proposal(Change Change, TimeSpan Remaining, bool TakeOver
 /// </param>
 /// <param name="Ballot">The ballot in which the value was chosen.</param>
 /// <param name="Serial">The serial of the value that the change's round chose, if there was such a round and the client uses serials.</param>
-internal sealed record ProposalAnswer(
-    ChangeId Id,
-    Verdict Verdict,
-    ReadOnlyMemory<byte> Result = default,
-    NodeInstance Leader = default,
-    ValueDelta? Delta = null,
-    Ballot Ballot = default,
-    long Serial = Proposal.NoSerial);
+[WireMessage]
+internal sealed partial record ProposalAnswer(
+    [Inline] ChangeId Id,
+    [Field(3, IsRequired = true, Max = (long)Verdict.Forgotten)] Verdict Verdict,
+    [Field(4)] ReadOnlyMemory<byte> Result = default,
+    [Field(5)] NodeInstance Leader = default,
+    [Field(6)] ValueDelta? Delta = null,
+    [Field(7, When = nameof(ProposalAnswer.Delta))] Ballot Ballot = default,
+    [Field(8, Max = long.MaxValue - 1)] long Serial = Proposal.NoSerial);

@@ -1,8 +1,11 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>Asks a member for its copy of a lost register. Every member answers, whether or not it is a voter.</summary>
 /// <param name="WantsValue">Whether to send the value itself.</param>
-internal sealed record RegisterCopyRequest(bool WantsValue) : AcceptorRequest;
+[WireKind(6)]
+internal sealed record RegisterCopyRequest([Field(11)] bool WantsValue) : AcceptorRequest;
 
 /// <summary>A member's copy of a register.</summary>
 /// <param name="Register">The epoch of the copy. The default value if the member has no copy.</param>
@@ -12,8 +15,15 @@ internal sealed record RegisterCopyRequest(bool WantsValue) : AcceptorRequest;
 /// <param name="Age">The time since the member got the copy, or since its restart.</param>
 /// <param name="Configuration">The latest list of voters that the member knows.</param>
 /// <param name="Value">The value, if it was requested.</param>
+[WireKind(25, Order = [2, 3, 6, 8, 14, 15, 12, 10])]
 internal sealed record RegisterCopy(
-    RegisterId Register, Ballot Accepted, Position Position, long Height, TimeSpan Age, Configuration? Configuration, RegisterValue? Value) : AcceptorReply
+    [Inline] RegisterId Register,
+    [Field(6)] Ballot Accepted,
+    [Field(8)] Position Position,
+    [Field(14)] long Height,
+    [Field(15)] TimeSpan Age,
+    [Field(12)] Configuration? Configuration,
+    [Field(10)] RegisterValue? Value) : AcceptorReply
 {
     /// <summary>
     /// The sort key of the copy: a higher rank means a later copy. Within an epoch, copies are ordered by ballot, as in Paxos phase 1, because every value

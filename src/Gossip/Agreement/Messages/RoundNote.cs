@@ -1,3 +1,5 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -9,4 +11,4 @@ namespace Gossip.Agreement;
 /// </remarks>
 /// <param name="Body">The note.</param>
 /// <param name="Age">The time since the acceptor received the note. At least this much time has passed since it was created.</param>
-internal sealed record RoundNote(ReadOnlyMemory<byte> Body, TimeSpan Age);
+internal sealed record RoundNote([Field(16, IsOptional = true, IsRequired = true)] ReadOnlyMemory<byte> Body, [Field(15)] TimeSpan Age);

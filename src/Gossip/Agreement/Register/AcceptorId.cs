@@ -1,3 +1,5 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -6,7 +8,8 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <param name="Node">The node.</param>
 /// <param name="Store">The identity of the store, chosen at random when it was created.</param>
-internal readonly record struct AcceptorId(NodeId Node, Guid Store)
+[WireMessage]
+internal readonly partial record struct AcceptorId([Field(1)] NodeId Node, [Field(2)] Guid Store)
 {
     public override string ToString() => $"{Node.DisplayName}/{Store:N}";
 }

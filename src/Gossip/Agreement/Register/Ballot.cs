@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -8,7 +9,8 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <param name="Round">The round number. Ballots are ordered by round first, then by proposer.</param>
 /// <param name="Proposer">The proposing node and its generation.</param>
-internal readonly record struct Ballot(ulong Round, NodeInstance Proposer) : IComparable<Ballot>
+[WireMessage]
+internal readonly partial record struct Ballot([Field(1)] ulong Round, [Field(2)] NodeInstance Proposer) : IComparable<Ballot>
 {
     /// <summary>No ballot. It is lower than every real ballot.</summary>
     public static Ballot None => default;

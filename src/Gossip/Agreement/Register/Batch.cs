@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -6,12 +7,14 @@ namespace Gossip.Agreement;
 /// The changes that one Paxos round applies, in order, to the register (the value that the voters agree on). Changes that have no effect are left out. An
 /// acceptor that has an older value needs only the later batches to compute the current one.
 /// </summary>
-internal sealed class Batch
+[WireMessage(Order = [1, 5, 6, 2, 3, 4])]
+internal sealed partial class Batch
 {
     /// <summary>The empty batch, which leaves the value unchanged.</summary>
     public static Batch Identity { get; } = new();
 
     /// <summary>The identity of the register. Set only in the batch that creates the register.</summary>
+    [Field(1, IsOptional = true)]
     public Lineage NewLineage { get; init; }
 
     /// <summary>
@@ -24,8 +27,10 @@ internal sealed class Batch
     /// A change that the coordinator makes itself, without a client (see <see cref="IRegisterMaintenance.GetDueChange"/>). It is applied before
     /// <see cref="Changes"/>.
     /// </summary>
+    [Field(6, IsOptional = true)]
     public ReadOnlyMemory<byte> Maintenance { get; init; }
 
+    [Field(2)]
     public ImmutableArray<Change> Changes { get; init; } = [];
 
     /// <summary>The idle client sessions whose stored results are removed.</summary>
@@ -38,10 +43,38 @@ internal sealed class Batch
     /// The voters of the next epoch (the period in which one list of voters applies). If this is not empty, the batch seals the current epoch: no further
     /// changes are allowed in it.
     /// </summary>
+    [Field(4, MaxCount = Configuration.MaxAcceptors)]
     public ImmutableArray<AcceptorId> Seal { get; init; } = [];
 
     public bool IsIdentity => NewLineage.IsNone && Maintenance.IsEmpty && Changes.IsEmpty && Expired.IsEmpty && Seal.IsEmpty;
 
     /// <summary>The encoded batch. It is cached, because a batch is hashed, written to the log and sent several times.</summary>
-    public ReadOnlyMemory<byte> Encoded => field.IsEmpty ? field = BatchFormat.Encode(this) : field;
+    public ReadOnlyMemory<byte> Encoded => field.IsEmpty ? field = WireEncoding.Encode(this, Write) : field;
+
+    [Field(5)]
+    private IEnumerable<KeyValuePair<NodeInstance, Session>> InheritedSessions
+    {
+        get => Inherited?.All ?? [];
+        init => Inherited = value.Any() ? Sessions.Of(value) : null;
+    }
+
+    /// <summary>
+    /// <see cref="Forgotten"/> is written as the last expired session, with no node and the serial as its generation. Older library versions find no such
+    /// session to remove, and compute the same digest. They would drop a new field, and their digest would differ.
+    /// </summary>
+    [Field(3)]
+    private ImmutableArray<NodeInstance> ExpiredAndForgotten
+    {
+        get => Forgotten == 0 ? Expired : Expired.Add(new NodeInstance(default, (ulong)Forgotten));
+        init
+        {
+            Expired = value.RemoveAll(static session => session.Id.IsNone);
+            foreach (var session in value)
+            {
+                Forgotten = session.Id.IsNone && Forgotten >= 0 ? (long)session.Generation : Forgotten; // a serial out of range stays, and is refused
+            }
+        }
+    }
+
+    private bool IsWellFormed() => Forgotten >= 0;
 }

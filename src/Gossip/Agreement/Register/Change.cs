@@ -1,9 +1,11 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>The identity of a change. The change is applied at most once, even if it is sent several times and to several proposers.</summary>
 /// <param name="Session">The client's session, which is identified by its node and generation.</param>
 /// <param name="Sequence">The sequence number of the change within the session, starting at 1.</param>
-internal readonly record struct ChangeId(NodeInstance Session, ulong Sequence)
+internal readonly record struct ChangeId([Field(1)] NodeInstance Session, [Field(2)] ulong Sequence)
 {
     public override string ToString() => $"{Session}+{Sequence}";
 }
@@ -18,4 +20,8 @@ internal readonly record struct ChangeId(NodeInstance Session, ulong Sequence)
 /// The encoded change, which is passed to <see cref="IRegisterState.Apply"/>. An empty body changes nothing: the client sends it only to confirm that the state
 /// is current.
 /// </param>
-internal sealed record Change(ChangeId Id, ulong FirstOutstanding, ReadOnlyMemory<byte> Body);
+[WireMessage]
+internal sealed partial record Change([Inline] ChangeId Id, [Field(3)] ulong FirstOutstanding, [Field(4)] ReadOnlyMemory<byte> Body)
+{
+    private bool IsWellFormed() => !Id.Session.Id.IsNone && Id.Sequence != 0;
+}

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -9,7 +10,8 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <param name="Epoch">The number of the epoch. Epoch 0 is the bootstrap, which creates the register.</param>
 /// <param name="Acceptors">The voters, sorted and without duplicates.</param>
-internal sealed record Configuration(long Epoch, ImmutableArray<AcceptorId> Acceptors)
+[WireMessage]
+internal sealed partial record Configuration([Field(1)] long Epoch, [Field(2, MaxCount = Configuration.MaxBootstrapNodes)] ImmutableArray<AcceptorId> Acceptors)
 {
     /// <summary>
     /// The maximum number of voters after the bootstrap. More would make each commit more expensive without a practical gain, because five already survive any
@@ -23,11 +25,13 @@ internal sealed record Configuration(long Epoch, ImmutableArray<AcceptorId> Acce
     /// </summary>
     public const int MaxBootstrapNodes = 64;
 
+    private static readonly Comparer<AcceptorId> Order =
+        Comparer<AcceptorId>.Create(static (a, b) => a.Node != b.Node ? a.Node.CompareTo(b.Node) : a.Store.CompareTo(b.Store));
+
     /// <summary>The number of acceptors in a majority. Any two majorities share an acceptor.</summary>
     public int Majority => (Acceptors.Length / 2) + 1;
 
-    public static Configuration Of(long epoch, IEnumerable<AcceptorId> acceptors) =>
-        new(epoch, [.. acceptors.Distinct().OrderBy(acceptor => acceptor.Node).ThenBy(acceptor => acceptor.Store)]);
+    public static Configuration Of(long epoch, IEnumerable<AcceptorId> acceptors) => new(epoch, [.. acceptors.Distinct().Order(Order)]);
 
     public bool Contains(AcceptorId acceptor) => Acceptors.Contains(acceptor);
 
@@ -39,4 +43,15 @@ internal sealed record Configuration(long Epoch, ImmutableArray<AcceptorId> Acce
     public override int GetHashCode() => HashCode.Combine(Epoch, Acceptors.Length);
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"epoch {Epoch} [{string.Join(' ', Acceptors)}]");
+
+    /// <summary>Reads one voter and sorts it in. Refuses a duplicate.</summary>
+    private static bool TryReadAcceptors(ReadOnlySpan<byte> bytes, ImmutableArray<AcceptorId>.Builder acceptors)
+    {
+        var good = AcceptorId.TryRead(bytes, out var acceptor) && !acceptors.Contains(acceptor);
+        acceptors.Add(acceptor);
+        acceptors.Sort(Order);
+        return good;
+    }
+
+    private bool IsWellFormed() => !Acceptors.IsEmpty && (Epoch == 0 || Acceptors.Length <= MaxAcceptors);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -9,7 +10,8 @@ namespace Gossip.Agreement;
 /// <param name="Incarnation">The random identity of the register.</param>
 /// <param name="Parent">The incarnation that this one replaced. Empty for a first register.</param>
 /// <param name="Ordinal">The number of predecessors.</param>
-internal readonly record struct Lineage(Guid Incarnation, Guid Parent, int Ordinal)
+[WireMessage]
+internal readonly partial record struct Lineage([Field(1, IsRequired = true)] Guid Incarnation, [Field(2)] Guid Parent, [Field(3)] int Ordinal)
 {
     public bool IsNone => Incarnation == Guid.Empty;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -11,7 +12,8 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <param name="Revision">The number of batches that changed the register.</param>
 /// <param name="Digest">The first 128 bits of SHA-256 over the previous digest and the batch.</param>
-internal readonly record struct Position(long Revision, Bits128 Digest)
+[WireMessage]
+internal readonly partial record struct Position([Field(1)] long Revision, Bits128 Digest)
 {
     private const int DigestBytes = 16;
 
@@ -20,6 +22,12 @@ internal readonly record struct Position(long Revision, Bits128 Digest)
 
     /// <summary>The position that means "no value".</summary>
     public static Position None => default;
+
+    [Field(2, IsFixed = true)]
+    private ulong DigestHigh { get => Digest.High; init => Digest = Digest with { High = value }; }
+
+    [Field(3, IsFixed = true)]
+    private ulong DigestLow { get => Digest.Low; init => Digest = Digest with { Low = value }; }
 
     /// <summary>Gets the position of an empty register that starts with the given voters.</summary>
     public static Position Origin(ImmutableArray<AcceptorId> bootstrapNodes) => new(0, Chain(default, Encode(bootstrapNodes)));
@@ -46,5 +54,5 @@ internal readonly record struct Position(long Revision, Bits128 Digest)
         return Bits128.Read(digest);
     }
 
-    private static ReadOnlySpan<byte> Encode(ImmutableArray<AcceptorId> voters) => BatchFormat.Encode(new Batch { Seal = voters }).Span;
+    private static ReadOnlySpan<byte> Encode(ImmutableArray<AcceptorId> voters) => new Batch { Seal = voters }.Encoded.Span;
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -10,7 +11,7 @@ namespace Gossip.Agreement;
 /// The register's <see cref="Lineage.Incarnation"/>. In epoch 0 the register does not exist yet, so this is the identity of the list of bootstrap nodes.
 /// </param>
 /// <param name="Epoch">The epoch.</param>
-internal readonly record struct RegisterId(Guid Id, long Epoch)
+internal readonly record struct RegisterId([Field(2)] Guid Id, [Field(3)] long Epoch)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Id:N}/{Epoch}");
 }

@@ -1,24 +1,30 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
 /// <summary>The complete value that the voters of a register agree on. Immutable: a change creates a new value that shares the unchanged parts.</summary>
-internal sealed class RegisterValue
+[WireMessage(KeepsUnknown = true)]
+internal sealed partial class RegisterValue
 {
     /// <summary>The bits of a <see cref="Serial"/> that count revisions: enough for 10 000 revisions a second over 50 years.</summary>
     private const int RevisionBits = 44;
 
+    [Field(1, IsOptional = true)]
     public required Lineage Lineage { get; init; }
 
     /// <summary>The voters that decide on this value.</summary>
+    [Field(2)]
     public required Configuration Configuration { get; init; }
 
     /// <summary>
     /// The voters of the next epoch (the period in which one list of voters applies), or null. Once this is set, the value is sealed: the current epoch allows
     /// no further changes.
     /// </summary>
+    [Field(3)]
     public Configuration? NextConfiguration { get; init; }
 
+    [Field(4)]
     public required Position Position { get; init; }
 
     public required Sessions Sessions { get; init; }
@@ -30,8 +36,10 @@ internal sealed class RegisterValue
     /// The serial up to which results may have been removed with their idle sessions; 0 if none has. A change that was applied at a higher serial still has its
     /// result in <see cref="Sessions"/>, unless its client has stopped waiting.
     /// </summary>
+    [Field(7)]
     public long Forgotten { get; init; }
 
+    [Field(6, Schema = "bytes")]
     public required IRegisterState State { get; init; }
 
     /// <summary>Encoded fields from newer library versions, which are preserved unchanged.</summary>
@@ -39,6 +47,9 @@ internal sealed class RegisterValue
 
     /// <summary>The encoded value. It is created on first use and cached.</summary>
     public ReadOnlyMemory<byte> Encoded => field.IsEmpty ? field = ValueFormat.Encode(this) : field;
+
+    [Field(5)]
+    private IEnumerable<KeyValuePair<NodeInstance, Session>> AllSessions { get => Sessions.All; init => Sessions = Sessions.Of(value); }
 
     /// <summary>
     /// Creates the empty value that every bootstrap node starts with. It stays empty until a majority of the bootstrap nodes creates the register.
@@ -96,4 +107,9 @@ internal sealed class RegisterValue
             Unknown = Unknown,
         };
     }
+
+    private static bool TryReadState(ReadOnlySpan<byte> bytes, IRegisterFormat states, out IRegisterState state) => states.TryRead(bytes, out state);
+
+    /// <summary>Writes the state that the caller has saved, in order to know the size of the value.</summary>
+    private static void WriteState(ref WireWriter writer, int field, IRegisterState _, ReadOnlyMemory<byte> saved) => writer.Bytes(field, saved.Span);
 }

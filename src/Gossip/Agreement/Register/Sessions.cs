@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -43,6 +44,18 @@ internal sealed class Sessions
     public int Bytes { get; }
 
     public IEnumerable<KeyValuePair<NodeInstance, Session>> All => _sessions;
+
+    /// <summary>Collects decoded sessions. Of two with the same identity, the later one counts.</summary>
+    public static Sessions Of(IEnumerable<KeyValuePair<NodeInstance, Session>> sessions)
+    {
+        if (!sessions.Any())
+        {
+            return None;
+        }
+
+        var all = None._sessions.SetItems(sessions);
+        return new Sessions(all, all.Sum(static session => session.Value.Bytes));
+    }
 
     public bool Contains(NodeInstance session) => _sessions.ContainsKey(session);
 
@@ -96,7 +109,11 @@ internal sealed class Sessions
 /// <param name="FirstOutstanding">The lowest sequence number that the client may still request.</param>
 /// <param name="Results">The results by sequence number.</param>
 /// <param name="Unknown">Encoded fields from newer library versions, which are preserved unchanged.</param>
-internal sealed record Session(ulong FirstOutstanding, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>> Results, ReadOnlyMemory<byte> Unknown = default)
+[WireMessage(KeepsUnknown = true), KeyField(1, typeof(NodeInstance), Name = "Client")]
+internal sealed partial record Session(
+    [Field(2)] ulong FirstOutstanding,
+    [Field(3, Schema = nameof(SessionResult))] ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>> Results,
+    ReadOnlyMemory<byte> Unknown = default)
 {
     /// <summary>The size of a session's identity and its first sequence number, in bytes.</summary>
     private const int Overhead = 44;
@@ -107,7 +124,26 @@ internal sealed record Session(ulong FirstOutstanding, ImmutableSortedDictionary
     public static Session Empty { get; } = new(0, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Empty);
 
     public int Bytes { get; } = Overhead + Unknown.Length + Results.Values.Sum(static result => result.Length + ResultOverhead);
+
+    private static bool TryReadResults(ReadOnlySpan<byte> bytes, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Builder results)
+    {
+        var good = SessionResult.TryRead(bytes, out var item);
+        results[item.Sequence] = item.Result;
+        return good;
+    }
+
+    private static void WriteResults(ref WireWriter writer, int field, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>> results)
+    {
+        foreach (var (sequence, result) in results)
+        {
+            SessionResult.Write(ref writer, field, new SessionResult(sequence, result));
+        }
+    }
 }
+
+/// <summary>An entry of the results of a session.</summary>
+[WireMessage]
+internal readonly partial record struct SessionResult([Field(1)] ulong Sequence, [Field(2)] ReadOnlyMemory<byte> Result);
 
 internal enum KnownResult
 {

@@ -14,84 +14,17 @@ namespace Gossip.Agreement;
 /// <param name="Label">
 /// The configured names of the node and its cluster. Null if the directory was written by a library version that did not store them.
 /// </param>
-internal sealed record StoreIdentity(
-    int Version, Guid Store, NodeId Node, long OpenCount, bool IsOutdated = false, Guid OpenToken = default, StoreLabel? Label = null)
+[WireMessage]
+internal sealed partial record StoreIdentity(
+    [Field(1, IsRequired = true)] int Version,
+    [Field(2)] Guid Store,
+    [Field(3)] NodeId Node,
+    [Field(4, IsSigned = true)] long OpenCount,
+    [Field(5)] bool IsOutdated = false,
+    [Field(6)] Guid OpenToken = default,
+    [Inline] StoreLabel? Label = null)
 {
     public const int CurrentVersion = 1;
 
-    private const int VersionField = 1;
-    private const int StoreField = 2;
-    private const int NodeField = 3;
-    private const int OpenCountField = 4;
-    private const int OutdatedField = 5;
-    private const int OpenTokenField = 6;
-    private const int ClusterField = 7;
-    private const int ServiceField = 8;
-    private const int NameField = 9;
-    private const int MaxTextBytes = 1024;
-
-    public byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, StoreIdentity identity) =>
-    {
-        writer.Number(VersionField, identity.Version);
-        AgreementFields.Write(ref writer, StoreField, identity.Store);
-        writer.Id(NodeField, identity.Node);
-        writer.Number(OpenCountField, (ulong)identity.OpenCount);
-        writer.Flag(OutdatedField, identity.IsOutdated);
-        AgreementFields.Write(ref writer, OpenTokenField, identity.OpenToken);
-        if (identity.Label is { } label)
-        {
-            writer.Text(ClusterField, label.ClusterName);
-            writer.Text(ServiceField, label.ServiceId);
-            writer.Text(NameField, label.Name);
-        }
-    });
-
-    public static bool TryRead(ReadOnlySpan<byte> bytes, out StoreIdentity identity)
-    {
-        var version = 0;
-        Guid store = default, openToken = default;
-        NodeId node = default;
-        ulong openCount = 0;
-        var isOutdated = false;
-        string cluster = "", service = "", name = "";
-        var good = true;
-        var reader = new WireReader(bytes);
-        while (good && reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case VersionField:
-                    reader.Read(ref version);
-                    break;
-                case StoreField:
-                    good = AgreementFields.TryReadGuid(reader.Bytes, out store);
-                    break;
-                case NodeField:
-                    reader.Read(ref node);
-                    break;
-                case OpenCountField:
-                    reader.Read(ref openCount);
-                    break;
-                case OutdatedField:
-                    reader.Read(ref isOutdated);
-                    break;
-                case OpenTokenField:
-                    good = AgreementFields.TryReadGuid(reader.Bytes, out openToken);
-                    break;
-                case ClusterField:
-                    reader.Read(ref cluster, MaxTextBytes);
-                    break;
-                case ServiceField:
-                    reader.Read(ref service, MaxTextBytes);
-                    break;
-                case NameField:
-                    reader.Read(ref name, MaxTextBytes);
-                    break;
-            }
-        }
-
-        identity = new StoreIdentity(
-            version, store, node, (long)openCount, isOutdated, openToken, cluster.Length > 0 ? new StoreLabel(cluster, service, name) : null);
-        return good && !reader.Malformed && version > 0;
-    }
+    public byte[] Encode() => WireEncoding.Encode(this, Write);
 }

@@ -1,3 +1,5 @@
+using Gossip.Wire;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -105,10 +107,14 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
 /// <summary>A request for a turn: a period in which one caller can read and then write without conflicts.</summary>
 /// <param name="Owner">The requesting node and its generation.</param>
 /// <param name="Number">The number of the request at that node.</param>
-internal readonly record struct Turn(NodeInstance Owner, ulong Number);
+internal readonly record struct Turn([Field(2)] NodeInstance Owner, [Field(3)] ulong Number);
 
 /// <summary>A message about a turn.</summary>
-internal readonly record struct TurnMessage(TurnStep Step, Turn Turn);
+[WireMessage]
+internal readonly partial record struct TurnMessage([Field(1, IsRequired = true, Max = (long)TurnStep.End)] TurnStep Step, [Inline] Turn Turn)
+{
+    public byte[] Encode() => WireEncoding.Encode(this, Write);
+}
 
 /// <summary>The kinds of messages about turns. The numbers are part of the wire format.</summary>
 internal enum TurnStep

@@ -10,13 +10,10 @@ namespace Gossip.Agreement;
 /// <param name="OpenCount">The highest open count that has been seen for the store.</param>
 /// <param name="Generation">The generation of the process that reported that count.</param>
 /// <param name="IsDuplicated">Whether a different process later reported the same or a lower count, which proves that there are two copies.</param>
-internal readonly record struct StoreObservation(Guid Store, long OpenCount, ulong Generation, bool IsDuplicated = false)
+[WireMessage]
+internal readonly partial record struct StoreObservation(
+    [Field(1)] Guid Store, [Field(2)] long OpenCount, [Field(3)] ulong Generation, [Field(4)] bool IsDuplicated = false)
 {
-    private const int StoreField = 1;
-    private const int OpenCountField = 2;
-    private const int GenerationField = 3;
-    private const int DuplicatedField = 4;
-
     /// <summary>Combines this observation with a later one.</summary>
     public StoreObservation Merge(StoreObservation later) =>
         later.Store != Store ? later
@@ -29,44 +26,4 @@ internal readonly record struct StoreObservation(Guid Store, long OpenCount, ulo
     /// </summary>
     public bool ProvesOutdated(Guid store, long openCount, ulong generation) =>
         store == Store && (IsDuplicated || OpenCount > openCount || (OpenCount == openCount && Generation != generation));
-
-    public void Write(ref WireWriter writer, int field)
-    {
-        var mark = writer.Begin(field);
-        AgreementFields.Write(ref writer, StoreField, Store);
-        writer.Number(OpenCountField, (ulong)OpenCount);
-        writer.Number(GenerationField, Generation);
-        writer.Flag(DuplicatedField, IsDuplicated);
-        writer.End(mark);
-    }
-
-    public static bool TryRead(ReadOnlySpan<byte> bytes, out StoreObservation observation)
-    {
-        Guid store = default;
-        ulong openCount = 0, generation = 0;
-        var isDuplicated = false;
-        var good = true;
-        var reader = new WireReader(bytes);
-        while (good && reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case StoreField:
-                    good = AgreementFields.TryReadGuid(reader.Bytes, out store);
-                    break;
-                case OpenCountField:
-                    reader.Read(ref openCount);
-                    break;
-                case GenerationField:
-                    reader.Read(ref generation);
-                    break;
-                case DuplicatedField:
-                    reader.Read(ref isDuplicated);
-                    break;
-            }
-        }
-
-        observation = new StoreObservation(store, (long)openCount, generation, isDuplicated);
-        return good && !reader.Malformed && openCount <= long.MaxValue;
-    }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
@@ -6,9 +7,12 @@ namespace Gossip.Coordination;
 /// <param name="Owner">The node, with its generation.</param>
 /// <param name="Duration">How long the lease lasts after each renewal.</param>
 /// <param name="Address">The address of the node, used only for display.</param>
-internal sealed record NodeLease(NodeInstance Owner, TimeSpan Duration, string Address)
+[WireMessage(KeepsUnknown = true), KeyField(1, typeof(long), Name = "Number")]
+internal sealed partial record NodeLease(
+    [Field(2)] NodeInstance Owner, [Field(3)] TimeSpan Duration, [Field(4, MaxBytes = CoordinationLimits.MaxNameBytes)] string Address)
 {
     /// <summary>Whether the node is notified when the state of the locks or the store changes.</summary>
+    [Field(5)]
     public bool Watches { get; init; }
 
     /// <summary>

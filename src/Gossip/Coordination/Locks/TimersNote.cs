@@ -16,8 +16,6 @@ internal sealed record TimersNote(TimeSpan Clock, TimeSpan Paused, ImmutableArra
     /// <summary>Belongs to the <see cref="LeaseField"/> before it.</summary>
     private const int SilenceField = 4;
 
-    private const int SizeHint = 128;
-
     /// <summary>The limit of all times in a note, so that no sum of them overflows.</summary>
     public const long MaxTicks = long.MaxValue / 8;
 
@@ -32,8 +30,7 @@ internal sealed record TimersNote(TimeSpan Clock, TimeSpan Paused, ImmutableArra
                 writer.Number(LeaseField, (ulong)lease);
                 writer.Number(SilenceField, (ulong)silence.Ticks);
             }
-        },
-        SizeHint);
+        });
 
     /// <summary>Decodes a note. Returns null if it is malformed.</summary>
     public static TimersNote? Read(ReadOnlySpan<byte> bytes)

@@ -1,3 +1,5 @@
+using Gossip.Wire;
+
 namespace Gossip.Coordination;
 
 /// <summary>An entry of the store.</summary>
@@ -5,14 +7,21 @@ namespace Gossip.Coordination;
 /// <param name="Kind">The encoding of the value.</param>
 /// <param name="Value">The value.</param>
 /// <param name="Version">The version of the store at which the entry was written.</param>
-internal sealed record StoredEntry(string Key, PayloadKind Kind, ReadOnlyMemory<byte> Value, long Version)
+[WireMessage(KeepsUnknown = true)]
+internal sealed partial record StoredEntry(
+    [Field(1, MaxBytes = CoordinationLimits.MaxNameBytes)] string Key,
+    [Field(2)] PayloadKind Kind,
+    [Field(3)] ReadOnlyMemory<byte> Value,
+    [Field(4)] long Version)
 {
     /// <summary>The time on <see cref="CoordinationState.Clock"/> at which the entry expires; zero if it does not expire.</summary>
+    [Field(5)]
     public TimeSpan Expires { get; init; }
 
     /// <summary>
     /// The fencing token of a lock, or the number of a lease. The entry is removed when that lock or lease ends. 0 if the entry is not bound to either.
     /// </summary>
+    [Field(6)]
     public long BoundTo { get; init; }
 
     /// <summary>Encoded fields that only newer library versions understand. They are written back unchanged.</summary>
@@ -34,3 +43,17 @@ internal sealed record StoredChange(long Version, string Key, StoredEntry? Entry
     /// <summary>Encoded fields that only newer library versions understand. They are written back unchanged.</summary>
     public ReadOnlyMemory<byte> Unknown { get; init; }
 }
+
+/// <summary>A change of an entry, in the encoded state.</summary>
+/// <param name="Version">The version of the store after the change.</param>
+/// <param name="Key">The key.</param>
+/// <param name="Entry">The entry after the change; null when it was removed, or is current.</param>
+/// <param name="IsCurrent">Whether the entry is still in the store. It is then omitted here, because the store's entries are encoded separately.</param>
+/// <param name="Unknown">Encoded fields that only newer library versions understand.</param>
+[WireMessage(KeepsUnknown = true, Order = [1, 2, 4, 3])]
+internal readonly partial record struct SavedChange(
+    [Field(1)] long Version,
+    [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes)] string Key,
+    [Field(3)] StoredEntry? Entry,
+    [Field(4)] bool IsCurrent,
+    ReadOnlyMemory<byte> Unknown);

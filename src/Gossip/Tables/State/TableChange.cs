@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Tables;
 
@@ -68,7 +69,11 @@ internal enum TableOutcome
 /// <summary>The result of a change.</summary>
 /// <param name="Outcome">The outcome of the change.</param>
 /// <param name="Version">The version of the table after the change.</param>
-internal readonly record struct TableResult(TableOutcome Outcome, TableVersion Version);
+[WireMessage, IgnoredField(5, typeof(int))] // that of a change
+internal readonly partial record struct TableResult([Field(1)] TableOutcome Outcome, [Inline] TableVersion Version)
+{
+    private bool IsWellFormed() => Outcome <= TableOutcome.Unknown;
+}
 
 /// <summary>The size limits of a table.</summary>
 internal static class TableLimits

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
+using Gossip.Wire;
 
 namespace Gossip.Tables;
 
@@ -7,7 +8,8 @@ namespace Gossip.Tables;
 /// The state of the membership table: rows with etags, and one version for the whole table. It is held in a register (a value that the voters agree on).
 /// Immutable. Applying a change never throws.
 /// </summary>
-internal sealed class TableState : IRegisterState
+[WireMessage(KeepsUnknown = true), IgnoredField(1, typeof(int)), IgnoredField(5, typeof(int))] // those of a change
+internal sealed partial class TableState : IRegisterState
 {
     /// <summary>
     /// How far a successor table's version starts above the highest known version of the lost table that it replaces. The jump must exceed the number of
@@ -23,8 +25,10 @@ internal sealed class TableState : IRegisterState
         Rows = ImmutableSortedDictionary.Create<string, StoredRow>(StringComparer.Ordinal),
     };
 
+    [Inline]
     public TableVersion Version { get; init; }
 
+    [Field(4)]
     public required ImmutableSortedDictionary<string, StoredRow> Rows { get; init; }
 
     /// <summary>The size of the rows in bytes, as <see cref="TableLimits.MaxBytes"/> counts it.</summary>

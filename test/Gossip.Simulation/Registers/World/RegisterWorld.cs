@@ -77,7 +77,7 @@ internal sealed class RegisterWorld
 
     public Guid DrawGuid()
     {
-        Span<byte> bytes = stackalloc byte[AgreementFields.GuidSize];
+        Span<byte> bytes = stackalloc byte[Gossip.Wire.WireEncoding.GuidSize];
         BitConverter.TryWriteBytes(bytes, Random.NextUInt64());
         BitConverter.TryWriteBytes(bytes[sizeof(ulong)..], Random.NextUInt64());
         return new Guid(bytes);

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement;
 
-/// <summary>Encoded values are read back unchanged, and damaged bytes never throw. Also covers <c>AgreementFields</c> and <c>TableFormat</c>.</summary>
+/// <summary>Encoded values are read back unchanged, and damaged bytes never throw. Also covers <c>TableFormat</c>.</summary>
 public sealed class AgreementFormatTests
 {
     private const int Mutations = 3000;
@@ -106,14 +106,14 @@ public sealed class AgreementFormatTests
         Assert.Equal(Value.Encoded.ToArray(), ValueFormat.Encode(value));
         Assert.Equal(Value.Position, value.Position);
         Assert.Equal(((TableState)Value.State).Rows, ((TableState)value.State).Rows);
-        Assert.True(BatchFormat.TryRead(ABatch().Encoded.Span, out var batch));
+        Assert.True(Batch.TryRead(ABatch().Encoded.Span, out var batch));
         Assert.Equal(ABatch().Encoded.ToArray(), batch.Encoded.ToArray());
         Fuzz(Value.Encoded.ToArray(), damaged => values.TryRead(damaged, out _));
-        Fuzz(ABatch().Encoded.ToArray(), damaged => BatchFormat.TryRead(damaged, out _));
-        Assert.True(BatchFormat.TryRead(AnHeirsBatch().Encoded.Span, out var heir));
+        Fuzz(ABatch().Encoded.ToArray(), damaged => Batch.TryRead(damaged, out _));
+        Assert.True(Batch.TryRead(AnHeirsBatch().Encoded.Span, out var heir));
         Assert.Equal(AnHeirsBatch().Encoded.ToArray(), heir.Encoded.ToArray());
         Assert.Equal(1, heir.Inherited!.Count);
-        Fuzz(AnHeirsBatch().Encoded.ToArray(), damaged => BatchFormat.TryRead(damaged, out _));
+        Fuzz(AnHeirsBatch().Encoded.ToArray(), damaged => Batch.TryRead(damaged, out _));
         Fuzz(Value.State.Save().ToArray(), damaged => TableFormat.Instance.TryRead(damaged, out _));
         foreach (var change in TableStateTests.Changes)
         {

@@ -279,7 +279,7 @@ public sealed class SuccessionTests
         Assert.Equal(ChangeOutcome.Applied, evaluation.Run(new SuccessorContent(sessions, TableState.Empty.CreateSuccessorChange(5), "").CreateChange(lineage), out _));
         var (batch, value) = evaluation.Finish(lineage, [], [Acceptor(0)]);
 
-        Assert.True(BatchFormat.TryRead(batch.Encoded.Span, out var read));
+        Assert.True(Batch.TryRead(batch.Encoded.Span, out var read));
         Assert.Equal(value.Position, start.Apply(read)!.Position);
         Assert.Equal(KnownResult.Found, start.Apply(read)!.Sessions.FindResult(change, out var result));
         Assert.Equal("kept"u8.ToArray(), result.ToArray());

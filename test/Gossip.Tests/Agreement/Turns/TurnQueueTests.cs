@@ -89,7 +89,7 @@ public sealed class TurnQueueTests
     public void Turn_messages_survive_their_encoding(object step)
     {
         var message = new TurnMessage((TurnStep)step, TurnOf(77));
-        Assert.True(TurnFormat.TryRead(TurnFormat.Encode(message), out var read));
+        Assert.True(TurnMessage.TryRead(message.Encode(), out var read));
         Assert.Equal(message, read);
     }
 

@@ -1,0 +1,102 @@
+using Microsoft.CodeAnalysis;
+
+namespace Gossip.Generator;
+
+/// <summary>Generates the methods that write a message: its bare fields, and the message as a field of another.</summary>
+internal static class WriterCode
+{
+    public static void Add(Code code, Message message)
+    {
+        var (key, keyArgument) = message.Key is { } field ? ($"{field.Type.FullName()} key, ", "key, ") : ("", "");
+        var extras = message.Slots.SelectMany(Extras).ToList();
+        var parameters = $"{key}{message.Type.FullName()} value{string.Concat(extras.Select(static item => $", {item.Type.FullName()} {item.Name}"))}";
+        code.Open($"internal static void Write(ref WireWriter writer, {parameters})");
+        if (message.Kind is null)
+        {
+            AddFields(code, message, message.Cases[0]);
+        }
+        else
+        {
+            code.Open("switch (value)");
+            foreach (var item in message.Cases)
+            {
+                AddFields(code.Open($"case {item.Layout.Type.FullName()} item:"), message, item);
+                code.Line("break;").Close();
+            }
+
+            code.Line("default: throw new global::System.ArgumentOutOfRangeException(nameof(value), value, \"The type has no wire format.\");").Close();
+        }
+
+        code.Close();
+        if (message.Type.Has("Encoded"))
+        {
+            code.Line($"internal static void Write(ref WireWriter writer, int field, {message.Type.FullName()} value) =>")
+                .Line("    writer.Bytes(field, value.Encoded.Span);");
+        }
+        else
+        {
+            code.Open($"internal static void Write(ref WireWriter writer, int field, {parameters})").Line("var mark = writer.Begin(field);")
+                .Line($"Write(ref writer, {keyArgument}value{string.Concat(extras.Select(static item => $", {item.Name}"))});")
+                .Line("writer.End(mark);").Close();
+        }
+    }
+
+    /// <summary>The parameters of a hand-written writer after the writer, the field number and the value. The caller supplies them.</summary>
+    private static IEnumerable<IParameterSymbol> Extras(Field field) => field.Writer?.Parameters.Skip(3) ?? [];
+
+    private static void AddFields(Code code, Message message, Case item)
+    {
+        foreach (var field in item.Fields)
+        {
+            var conditions = string.Join(" && ", Conditions(field));
+            var statement = field == message.Kind ? $"writer.Number({field.Number}, {item.Kind});" : Statement(field);
+            code.Line(conditions.Length == 0 ? statement : $"if ({conditions}) {statement}");
+        }
+
+        if (message.KeepsUnknown)
+        {
+            code.Line($"writer.Raw({(message.Kind is null ? "value" : "item")}.Unknown.Span);");
+        }
+    }
+
+    private static IEnumerable<string> Conditions(Field field)
+    {
+        if (field.Guard is not null)
+        {
+            yield return $"{field.Guard} is not null";
+        }
+
+        if (field.IsNullable)
+        {
+            yield return $"{field.Source} is not null";
+        }
+        else if (field.Is("IsOptional"))
+        {
+            yield return field.Shape == Shape.Bytes ? $"!{field.Source}.IsEmpty"
+                : field.Type.Has("IsNone") ? $"!{field.Source}.IsNone"
+                : $"{field.Source} != default";
+        }
+    }
+
+    private static string Statement(Field field)
+    {
+        if (field.Writer is { } method)
+        {
+            var extras = string.Concat(Extras(field).Select(static item => $", {item.Name}"));
+            return $"{method.ContainingType.FullName()}.{method.Name}(ref writer, {field.Number}, {field.Source}{extras});";
+        }
+
+        return field.Repetition == Repetition.None ? Write(field, field.Source)
+            : field.Key is null ? $"foreach (var each in {field.Source}) {Write(field, "each")}"
+            : $"foreach (var (eachKey, each) in {field.Source}) {Write(field, "eachKey, each")}";
+    }
+
+    private static string Write(Field field, string value) => field.Shape switch
+    {
+        Shape.Number when field.Is("IsFixed") => $"writer.Fixed64({field.Number}, (ulong){value});",
+        Shape.Number => $"writer.Number({field.Number}, (ulong){value}{(field.Item.Name == nameof(TimeSpan) ? ".Ticks" : "")});",
+        Shape.Bytes => $"writer.Bytes({field.Number}, {value}.Span);",
+        Shape.Message or Shape.Custom => $"{field.Item.FullName()}.Write(ref writer, {field.Number}, {value});",
+        _ => $"writer.{field.Shape}({field.Number}, {value});",
+    };
+}

@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using Gossip.Wire;
+
+namespace Gossip.Coordination;
+
+/// <summary>The encoded parts of a <see cref="CoordinationState"/>. Its indexes and sizes are not encoded, and are rebuilt from these parts.</summary>
+[WireMessage(KeepsUnknown = true)]
+internal readonly partial record struct SavedCoordination(
+    [Field(1)] long Version,
+    [Field(2, Max = CoordinationLimits.MaxNumber)] TimeSpan Clock,
+    [Field(3, Max = CoordinationLimits.MaxNumber)] TimeSpan Pause,
+    [Field(4, Max = CoordinationLimits.MaxNumber)] TimeSpan LongestLease,
+    [Field(5)] ImmutableSortedDictionary<long, NodeLease> Leases,
+    [Field(6)] ImmutableSortedDictionary<string, LockState> Locks,
+    [Field(7)] IReadOnlyCollection<StoredEntry> Entries,
+    [Field(8)] long LogStart,
+    [Field(9)] IEnumerable<SavedChange> Changes,
+    ReadOnlyMemory<byte> Unknown)
+{
+    public static SavedCoordination Of(CoordinationState state)
+    {
+        var (locks, store, logStart) = (state.Locks, state.Store, state.Store.Log.StartVersion);
+        var changes = store.Log.All.Select(change => change.Entry is { } entry && store.Find(entry.Key)?.Version == entry.Version
+            ? new SavedChange(change.Version, change.Key, Entry: null, IsCurrent: true, change.Unknown)
+            : new SavedChange(change.Version, change.Key, change.Entry, IsCurrent: false, change.Unknown));
+        return new SavedCoordination(
+            state.Version, state.Clock, state.Pause, state.LongestLease, locks.Leases, locks.Locks, store.Entries, logStart, changes, state.Unknown);
+    }
+
+    /// <summary>Builds the state. Returns null if the parts contradict each other.</summary>
+    public CoordinationState? Restore() => RestoreLocks() is { } locks && RestoreStore() is { } store
+        ? new() { Version = Version, Clock = Clock, Pause = Pause, LongestLease = LongestLease, Locks = locks, Store = store, Unknown = Unknown }
+        : null;
+
+    /// <summary>Returns null if a request refers to an unknown lease, or if two requests of a lease have the same number.</summary>
+    private LockTable? RestoreLocks()
+    {
+        var requests = Leases.ToDictionary(static lease => lease.Key, static _ => ImmutableSortedDictionary.CreateBuilder<long, (string, long)>());
+        var grants = ImmutableSortedSet.CreateBuilder<LockGrant>();
+        var bytes = 0;
+        foreach (var (name, state) in Locks)
+        {
+            bytes += LockTable.SizeOf(name, state);
+            foreach (var (key, request) in state.Holders.Concat(state.Waiting))
+            {
+                if (!requests.TryGetValue(request.Lease, out var leaseRequests) || !leaseRequests.TryAdd(request.Number, (name, key)))
+                {
+                    return null;
+                }
+
+                bytes += LockTable.SizeOf(request);
+            }
+
+            grants.UnionWith(state.Holders.Select(static holder => new LockGrant(holder.Key, holder.Value.Lease, holder.Value.Number)));
+        }
+
+        return LockTable.Empty with
+        {
+            Leases = Leases.ToImmutableSortedDictionary(static lease => lease.Key, lease => lease.Value with { Requests = requests[lease.Key].ToImmutable() }),
+            Locks = Locks,
+            Watching = [.. Leases.Where(static lease => lease.Value.Watches).Select(static lease => lease.Key)],
+            Grants = grants.ToImmutable(),
+            Bytes = bytes + Leases.Values.Sum(LockTable.SizeOf),
+            IsPaused = Pause > TimeSpan.Zero,
+        };
+    }
+
+    /// <summary>Returns null if two entries have the same key.</summary>
+    private StoreEntries? RestoreStore()
+    {
+        var entries = new Dictionary<string, StoredEntry>(Entries.Count, StringComparer.Ordinal);
+        if (!Entries.All(entry => entries.TryAdd(entry.Key, entry)))
+        {
+            return null;
+        }
+
+        var changes = Changes.Select(item =>
+            new StoredChange(item.Version, item.Key, item.IsCurrent ? entries.GetValueOrDefault(item.Key) : item.Entry) { Unknown = item.Unknown });
+        var log = changes.ToImmutableList();
+        return StoreEntries.Empty with
+        {
+            Entries = Entries.ToImmutableSortedSet(StoredEntry.ByKey),
+            Expiring = [.. Entries.Where(static entry => entry.Expires > TimeSpan.Zero)
+                .Select(static entry => new EntryIndexKey(entry.Expires.Ticks, entry.Key))],
+            Bound = [.. Entries.Where(static entry => entry.BoundTo > 0).Select(static entry => new EntryIndexKey(entry.BoundTo, entry.Key))],
+            Bytes = Entries.Sum(StoreEntries.SizeOf),
+            Log = new ChangeLog(LogStart, log, log.Sum(ChangeLog.SizeOf) + Changes.Sum(static item => item.Entry?.Value.Length ?? 0)),
+        };
+    }
+}

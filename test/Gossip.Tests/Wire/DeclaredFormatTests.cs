@@ -1,0 +1,47 @@
+using Gossip.Coordination;
+using Xunit;
+
+namespace Gossip.Tests.Wire;
+
+/// <summary>
+/// Digests cover encoded bytes, and voters of all library versions must accept and refuse the same changes. So the generated readers and writers must not
+/// change their behaviour.
+/// </summary>
+public class DeclaredFormatTests
+{
+    /// <summary>The hashes come from the hand-written readers and writers of commit e20d204f.</summary>
+    [Theory]
+    [InlineData("AcceptorRequest", "2f6a9dadaef5", "e6bcead0ca30")]
+    [InlineData("AcceptorReply", "cae75c7c3b8a", "aa07658fc6c1")]
+    [InlineData("AcceptorRecord", "4fb12ee20ce2", "6796790cbe13")]
+    [InlineData("Proposal", "e7c9aeebcffb", "4c8601bf3568")]
+    [InlineData("ProposalAnswer", "3d7e122a7681", "a1ff7107cd94")]
+    [InlineData("TurnMessage", "9b376aee2e07", "e153133607ae")]
+    [InlineData("StoreIdentity", "0f97daa97f66", "5d7f218e260d")]
+    [InlineData("AgreementNotice", "cb606bc1705b", "e2fa9d822349")]
+    [InlineData("Batch", "6d8a03ca83d1", "34acdfcf7719")]
+    [InlineData("RegisterValue", "6ba6c35d03d2", "af65bd78febd")]
+    [InlineData("TableState", "1d6c2389dd16", "4846355fd909")]
+    [InlineData("EncodedTableChange", "514e17ce660f", "d29bd648025c")]
+    [InlineData("TableResult", "477f926171a9", "d7e69d0cbb74")]
+    [InlineData("CoordinationChange", "a3c632ac8ed0", "4ad120fe62d7")]
+    [InlineData("CoordinationResult", "ffb25298a200", "97ff85a0070d")]
+    [InlineData("CoordinationEvent", "92e50e264bb7", "232be971f522")]
+    [InlineData("SavedCoordination", "92574e61951c", "76316efc4915")]
+    [InlineData("RegisterOrigin", "782a534d90d5", "e658c662bc14")]
+    public void Random_and_mutated_values_give_the_recorded_bytes(string name, string samples, string mutants)
+    {
+        var format = DeclaredFormat.All[name];
+
+        Assert.Equal((samples, mutants), (DeclaredFormat.Hash(format.Samples(200)), DeclaredFormat.Hash(format.Mutants(2000))));
+    }
+
+    [Fact]
+    public void Internal_operation_with_a_malformed_header_is_still_internal()
+    {
+        byte[] bytes = [0x9a, 1, 0, .. OperationFormat.Encode(new RestoreState(CoordinationState.Empty))]; // field 19 as bytes
+
+        Assert.True(OperationFormat.TryRead(bytes, out _));
+        Assert.True(OperationFormat.IsInternal(bytes));
+    }
+}
