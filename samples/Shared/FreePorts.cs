@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace Samples;
@@ -27,55 +28,37 @@ internal static class FreePorts
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(count, BlockSize);
         lock (Claims)
         {
-            do
+            if (_next + count > _blockEnd)
             {
-                if (_next + count > _blockEnd)
-                {
-                    ClaimBlock();
-                }
-
-                _next += count;
+                ClaimBlock();
             }
-            while (!Enumerable.Range(_next - count, count).All(IsFree));
 
+            _next += count;
             return _next - count;
         }
     }
 
     private static void ClaimBlock()
     {
-        foreach (var block in Enumerable.Range(First / BlockSize, (Last - First) / BlockSize).Shuffle())
+        // Ports are looked up, not tried. A child process that starts during a try inherits the socket for a moment, and so occupies the port.
+        var network = IPGlobalProperties.GetIPGlobalProperties();
+        var used = network.GetActiveTcpListeners().Concat(network.GetActiveUdpListeners()).Select(static listener => listener.Port / BlockSize);
+        foreach (var block in Enumerable.Range(First / BlockSize, (Last - First) / BlockSize).Except(used).Shuffle())
         {
-            if (TryBind(block * BlockSize, SocketType.Dgram, ProtocolType.Udp) is { } claim)
+            var claim = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+            try
             {
+                claim.Bind(new IPEndPoint(IPAddress.Loopback, block * BlockSize));
                 Claims.Add(claim);
                 (_next, _blockEnd) = ((block * BlockSize) + 1, (block + 1) * BlockSize);
                 return;
             }
+            catch (SocketException)
+            {
+                claim.Dispose(); // another process was faster
+            }
         }
 
         throw new InvalidOperationException($"All ports from {First} to {Last} are taken.");
-    }
-
-    private static bool IsFree(int port)
-    {
-        using var stream = TryBind(port, SocketType.Stream, ProtocolType.Tcp);
-        using var datagram = TryBind(port, SocketType.Dgram, ProtocolType.Udp);
-        return stream is not null && datagram is not null;
-    }
-
-    private static Socket? TryBind(int port, SocketType type, ProtocolType protocol)
-    {
-        var socket = new Socket(AddressFamily.InterNetwork, type, protocol);
-        try
-        {
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            return socket;
-        }
-        catch (SocketException)
-        {
-            socket.Dispose();
-            return null;
-        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
 using Samples;
@@ -18,12 +19,12 @@ public sealed class GossipWebEndpointTests
     [Fact]
     public async Task Node_falls_back_to_http_requests_without_WebSocket()
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         var port = FreePorts.Find(1)[0];
         await using var proxy = await PrefixProxy.StartAsync("/behind", port, knowsWebSockets: false);
         await using var hidden = await WebNode.StartAsync(cluster, null, reachedAt: $"{proxy.Url}/behind/gossip", port: port);
         await using var open = await WebNode.StartAsync(cluster, hidden.Url);
-        await WebNode.FormedAsync(hidden.Node, open.Node);
+        await LocalCluster.FormedAsync(hidden.Node, open.Node);
         await WebNode.TalkAsync(open.Node, hidden.Node);
         Assert.StartsWith("ws://", hidden.Url, StringComparison.Ordinal);
     }
@@ -31,10 +32,10 @@ public sealed class GossipWebEndpointTests
     [Fact]
     public async Task Stopped_application_makes_its_node_leave()
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         await using var first = await StartAsync(null);
         await using var second = await StartAsync(first.Url);
-        await WebNode.FormedAsync(first.Node, second.Node);
+        await LocalCluster.FormedAsync(first.Node, second.Node);
         await second.StopAsync();
         await Awaiting.UntilAsync(() => first.Node.View.Find(second.Node.Id)!.State == MemberState.Left);
 
@@ -50,7 +51,7 @@ public sealed class GossipWebEndpointTests
     [InlineData("another-token-0123456789", "does not match this node's")]
     public async Task Request_without_the_right_token_is_refused(string? token, string reason)
     {
-        await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null);
+        await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null);
         var refused = await PostAsync(node, new ByteArrayContent(Opening.ToArray()), token);
         Assert.Equal(HttpStatusCode.Unauthorized, refused.Status);
         Assert.Contains(reason, refused.Text, StringComparison.Ordinal);
@@ -62,7 +63,7 @@ public sealed class GossipWebEndpointTests
     [InlineData(true)]
     public async Task Oversized_request_body_is_refused(bool isChunked)
     {
-        await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null);
+        await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null);
         var body = new ByteArrayContent(new byte[HttpSegment.HeaderSize + HttpSegment.MaxPayload + 1]);
         var refused = await PostAsync(node, body, WebNode.Token, isChunked);
         Assert.Equal(isChunked ? HttpStatusCode.BadRequest : HttpStatusCode.RequestEntityTooLarge, refused.Status); // only the headers are read of a request without a length
@@ -72,7 +73,7 @@ public sealed class GossipWebEndpointTests
     [Fact]
     public async Task Silent_http_session_is_closed()
     {
-        await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null);
+        await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null);
         Assert.Equal(HttpStatusCode.OK, (await PostAsync(node, new ByteArrayContent(Opening.ToArray()), WebNode.Token)).Status);
         await Awaiting.UntilAsync(() => node.Node.Runtime.Sockets.Counters is { ConnectionsAccepted.Value: 1, ConnectionsOpen: 0 });
         Assert.Single(node.Node.View.Members);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Tests.Node;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
@@ -24,12 +25,12 @@ public sealed class GossipWebListenerTests
     {
         using var certificate = TestAuthority.Common.Issue();
         using var log = new LogLines();
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         using var first = Build(cluster, scheme, null, certificate, log);
         await first.StartAsync(Cancel);
         using var second = Build(cluster, scheme, NodeOf(first).View.Local.WebAddress!.ToString(), certificate, log);
         await second.StartAsync(Cancel);
-        await WebNode.FormedAsync(NodeOf(first), NodeOf(second));
+        await LocalCluster.FormedAsync(NodeOf(first), NodeOf(second));
         await WebNode.TalkAsync(NodeOf(first), NodeOf(second));
         await log.FirstAsync("Request starting " + request);
 
@@ -49,7 +50,7 @@ public sealed class GossipWebListenerTests
         try
         {
             await File.WriteAllBytesAsync(file, certificate.Export(X509ContentType.Pkcs12), Cancel);
-            using var host = Build(WebNode.NewCluster(), "https", null, certificate, log, file);
+            using var host = Build(LocalCluster.NewName(), "https", null, certificate, log, file);
             await host.StartAsync(Cancel);
             using var handler = new SocketsHttpHandler();
             handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) => shown!.GetCertHashString() == certificate.GetCertHashString();

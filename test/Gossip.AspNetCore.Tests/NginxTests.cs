@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using Gossip.Tests;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Samples;
@@ -20,12 +21,12 @@ public sealed class NginxTests
     [InlineData("ws", false)] // the upgrade gets lost, and the nodes turn to requests
     public async Task Nodes_exchange_messages_through_nginx(string scheme, bool passesUpgrades)
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         var ports = FreePorts.Find(2);
         await using var nginx = await Nginx.StartAsync(ports[0], ports[1], passesUpgrades);
         await using var hidden = await WebNode.StartAsync(cluster, null, reachedAt: string.Create(CultureInfo.InvariantCulture, $"{scheme}://127.0.0.1:{ports[0]}/gossip"), port: ports[1]);
         await using var open = await WebNode.StartAsync(cluster, hidden.Url);
-        await WebNode.FormedAsync(hidden.Node, open.Node);
+        await LocalCluster.FormedAsync(hidden.Node, open.Node);
         await WebNode.TalkAsync(open.Node, hidden.Node);
         await WebNode.TalkAsync(hidden.Node, open.Node);
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -15,11 +16,11 @@ public sealed class OverlayTests
     public async Task Nodes_form_a_cluster_over_custom_streams()
     {
         var overlay = new Overlay();
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         await using var ana = await overlay.StartAsync(cluster, "ana", null);
         await using var ben = await overlay.StartAsync(cluster, "ben", "ana");
         await using var cleo = await overlay.StartAsync(cluster, "cleo", "ben");
-        await WebNode.FormedAsync(ana, ben, cleo);
+        await LocalCluster.FormedAsync(ana, ben, cleo);
         var reply = await cleo.Messages.RequestAsync(ana.Id, WebNode.Question, MessagePayload.FromText("there?"), cancellationToken: Cancel);
         Assert.Equal("re: there?", reply.ReadText());
     }
@@ -28,7 +29,7 @@ public sealed class OverlayTests
     public async Task Cancelled_accept_closes_the_stream()
     {
         var overlay = new Overlay();
-        await using var node = await overlay.StartAsync(WebNode.NewCluster(), "ana", null, new NoTimeouts()); // a silent connection would time out
+        await using var node = await overlay.StartAsync(LocalCluster.NewName(), "ana", null, new NoTimeouts()); // a silent connection would time out
         var (near, far) = Overlay.Pair();
         using var giveUp = new CancellationTokenSource();
         var accepted = node.AcceptAsync(far, null, giveUp.Token);
@@ -41,7 +42,7 @@ public sealed class OverlayTests
     [Fact]
     public async Task Hung_dialer_delays_neither_start_nor_stop()
     {
-        var options = new GossipOptions { ClusterName = WebNode.NewCluster(), Profile = GossipProfile.Local, WebOnly = true, AllowPlaintext = true, Dialer = new Deaf() };
+        var options = new GossipOptions { ClusterName = LocalCluster.NewName(), Profile = GossipProfile.Local, WebOnly = true, AllowPlaintext = true, Dialer = new Deaf() };
         options.Web.Address = "ws://ana/";
         options.Seeds.Add("ws://ben/");
         var node = GossipNode.Create(options);
@@ -52,7 +53,7 @@ public sealed class OverlayTests
     [Fact]
     public async Task Stream_that_ignores_cancellation_does_not_delay_a_stop()
     {
-        var node = await new Overlay().StartAsync(WebNode.NewCluster(), "ana", null);
+        var node = await new Overlay().StartAsync(LocalCluster.NewName(), "ana", null);
         var accepted = node.AcceptAsync(new Stubborn(), null, CancellationToken.None);
         await Awaiting.UntilAsync(() => node.Runtime.Sockets.Counters.ConnectionsAccepted.Value == 1);
         await node.StopAsync(Cancel).InTime();

@@ -1,3 +1,5 @@
+using System.Globalization;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Samples;
 
@@ -22,25 +24,55 @@ public sealed class PairRuns
 
     private static async Task RunAsync(Way one, Way other)
     {
-        var cluster = WebNode.NewCluster();
+        await using var cluster = new LocalCluster();
         var ports = FreePorts.Find(2);
         var hasTls = one == Way.Tls || other == Way.Tls;
-        await using var first = await ReachedNode.StartAsync(one, hasTls, cluster, ports[0], null);
-        await using (var second = await ReachedNode.StartAsync(other, hasTls, cluster, ports[1], first.Address))
-        {
-            await WebNode.FormedAsync(first.Node, second.Node);
-            await WebNode.TalkAsync(first.Node, second.Node);
-            await WebNode.TalkAsync(second.Node, first.Node);
-            await TellAsync(first.Node, second.Node);
-            await TellAsync(second.Node, first.Node);
+        var (first, seed) = await StartAsync(cluster, one, hasTls, ports[0], null);
+        var (second, _) = await StartAsync(cluster, other, hasTls, ports[1], seed);
+        await cluster.FormedAsync();
+        await WebNode.TalkAsync(first, second);
+        await WebNode.TalkAsync(second, first);
+        await TellAsync(first, second);
+        await TellAsync(second, first);
 
-            await second.KillAsync();
-            await Awaiting.UntilAsync(() => first.Node.View.Find(second.Node.Id)!.State == MemberState.Dead);
+        var server = cluster.Hosts<WebNode>().SingleOrDefault(host => host.Node == second);
+        await cluster.KillAsync(second);
+        await (server?.KillServerAsync() ?? Task.CompletedTask);
+        await Awaiting.UntilAsync(() => first.View.Find(second.Id)!.State == MemberState.Dead);
+
+        var (again, _) = await StartAsync(cluster, other, hasTls, ports[1], seed);
+        await cluster.FormedAsync();
+        await WebNode.TalkAsync(first, again);
+    }
+
+    /// <summary>Starts a node with a single transport. Returns it with the address that other nodes use as their seed.</summary>
+    private static async Task<(GossipNode Node, string Address)> StartAsync(LocalCluster cluster, Way way, bool hasTls, int port, string? seed)
+    {
+        var address = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
+        if (way is Way.WebSocket or Way.Http)
+        {
+            var web = await WebNode.StartAsync(cluster.Name, seed, Configure, $"{(way == Way.Http ? "http" : "ws")}://{address}/gossip", port);
+            return (cluster.Adopt(web.Node, web), web.Url);
         }
 
-        await using var again = await ReachedNode.StartAsync(other, hasTls, cluster, ports[1], first.Address);
-        await WebNode.FormedAsync(first.Node, again.Node);
-        await WebNode.TalkAsync(first.Node, again.Node);
+        var options = new GossipOptions { ClusterName = cluster.Name, BindAddress = address, TcpOnly = way is not Way.Udp };
+        options.Web.Token = WebNode.Token;
+        Configure(options);
+        if (seed is not null)
+        {
+            options.Seeds.Add(seed);
+        }
+
+        var node = cluster.Adopt(GossipNode.Create(options));
+        WebNode.Answer(node);
+        await node.StartAsync(WebNode.Cancel);
+        return (node, address);
+
+        void Configure(GossipOptions options)
+        {
+            options.Profile = GossipProfile.Lan; // so many nodes at once keep a machine busy, and a slow one is not to be taken for a dead one
+            options.Tls = hasTls ? TestAuthority.Common.Options() : null;
+        }
     }
 
     private static async Task TellAsync(GossipNode from, GossipNode to)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -22,7 +23,7 @@ public sealed class ServerStopTests
     {
         var port = FreePorts.Find(1)[0];
         var url = string.Create(CultureInfo.InvariantCulture, $"{scheme}://127.0.0.1:{port}/gossip");
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}"));

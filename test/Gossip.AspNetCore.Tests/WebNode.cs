@@ -10,7 +10,7 @@ using Xunit;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>A node inside a web application of its own, on loopback.</summary>
+/// <summary>The host of one node: a web application of its own, on loopback.</summary>
 internal sealed class WebNode : IAsyncDisposable
 {
     public const string Token = "a-token-for-tests-0123456789";
@@ -20,7 +20,6 @@ internal sealed class WebNode : IAsyncDisposable
 
     private const int ManyBytes = 1024 * 1024;
 
-    private static int _count;
     private readonly WebApplication _application;
 
     private WebNode(WebApplication application, string url)
@@ -34,8 +33,6 @@ internal sealed class WebNode : IAsyncDisposable
     public string Url { get; }
 
     public GossipNode Node => _application.Services.GetRequiredService<GossipNode>();
-
-    public static string NewCluster() => string.Create(CultureInfo.InvariantCulture, $"web-{Environment.ProcessId}-{Interlocked.Increment(ref _count)}");
 
     /// <summary>Starts a node that is reached at the URL of its application, or at another that leads there.</summary>
     public static async Task<WebNode> StartAsync(string cluster, string? seed, Action<GossipOptions>? configure = null, string? reachedAt = null, int? port = null)
@@ -107,15 +104,13 @@ internal sealed class WebNode : IAsyncDisposable
     public async Task KillAsync()
     {
         await Node.RuntimeOrNull!.DisposeAsync();
-        await _application.Services.GetRequiredService<IServer>().StopAsync(new CancellationToken(canceled: true));
+        await KillServerAsync();
     }
+
+    public Task KillServerAsync() => _application.Services.GetRequiredService<IServer>().StopAsync(new CancellationToken(canceled: true));
 
     /// <summary>Stops the application, and so the node.</summary>
     public Task StopAsync() => _application.StopAsync(Cancel);
 
     public async ValueTask DisposeAsync() => await _application.DisposeAsync();
-
-    /// <summary>Waits until all see each other as alive.</summary>
-    public static Task FormedAsync(params GossipNode[] nodes) => Awaiting.UntilAsync(() => nodes.All(node => nodes.All(other =>
-        node.View.Find(other.Id) is { State: MemberState.Alive } seen && seen.Instance == other.Instance)));
 }

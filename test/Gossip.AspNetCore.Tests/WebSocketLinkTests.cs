@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -15,11 +16,11 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Web_only_nodes_are_full_members()
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         await using var first = await WebNode.StartAsync(cluster, null);
         await using var second = await WebNode.StartAsync(cluster, first.Url);
         await using var third = await WebNode.StartAsync(cluster, second.Url);
-        await WebNode.FormedAsync(first.Node, second.Node, third.Node);
+        await LocalCluster.FormedAsync(first.Node, second.Node, third.Node);
 
         Assert.Equal(new Uri(second.Url), first.Node.View.Find(second.Node.Id)!.WebAddress);
         Assert.Equal(new IPEndPoint(IPAddress.Any, 0), first.Node.View.Find(second.Node.Id)!.Address);
@@ -33,7 +34,7 @@ public sealed class WebSocketLinkTests
     [InlineData(false, true)]
     public async Task Web_only_nodes_work_with_socket_nodes(bool tcpOnly, bool isSealed)
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         var key = GossipKeys.Generate();
         await using var web = await WebNode.StartAsync(cluster, null, options => Seal(options));
         var sockets = new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, BindAddress = "127.0.0.1:0", TcpOnly = tcpOnly, Seeds = { web.Url } };
@@ -43,7 +44,7 @@ public sealed class WebSocketLinkTests
         WebNode.Answer(node);
         await node.StartAsync(Cancel);
         await using var other = await WebNode.StartAsync(cluster, node.View.Local.Address.ToString(), options => Seal(options));
-        await WebNode.FormedAsync(web.Node, node, other.Node);
+        await LocalCluster.FormedAsync(web.Node, node, other.Node);
         await WebNode.TalkAsync(web.Node, node);
         await WebNode.TalkAsync(node, other.Node);
         await WebNode.TalkAsync(other.Node, web.Node);
@@ -60,12 +61,12 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Node_behind_a_proxy_is_reached_at_the_proxy()
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         var port = Samples.FreePorts.Find(1)[0];
         await using var proxy = await PrefixProxy.StartAsync("/behind", port);
         await using var hidden = await WebNode.StartAsync(cluster, null, reachedAt: $"{proxy.Url}/behind/gossip", port: port);
         await using var open = await WebNode.StartAsync(cluster, hidden.Url);
-        await WebNode.FormedAsync(hidden.Node, open.Node);
+        await LocalCluster.FormedAsync(hidden.Node, open.Node);
         await WebNode.TalkAsync(open.Node, hidden.Node);
         await WebNode.TalkAsync(hidden.Node, open.Node);
         Assert.True(proxy.Passed > 0);
@@ -74,7 +75,7 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Join_with_another_token_is_refused_and_adds_no_member()
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         await using var node = await WebNode.StartAsync(cluster, null);
         await using var stranger = await WebNode.StartAsync(cluster, null, options => options.Web.Token = "another-token-0123456789");
         var result = Assert.Single(await stranger.Node.JoinAsync([node.Url], Cancel));
@@ -102,7 +103,7 @@ public sealed class WebSocketLinkTests
     [InlineData("Origin", HttpStatusCode.Forbidden)]
     public async Task Node_without_a_token_refuses_proxied_and_browser_requests(string? header, HttpStatusCode expected)
     {
-        await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null, static options => options.Web.Token = null);
+        await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null, static options => options.Web.Token = null);
         using var client = new HttpClient();
         if (header is not null)
         {
@@ -116,7 +117,7 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Connection_from_outside_AllowedNetworks_is_refused()
     {
-        await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null, static options => options.AllowedNetworks.Add("10.0.0.0/8"));
+        await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null, static options => options.AllowedNetworks.Add("10.0.0.0/8"));
         using var client = new ClientWebSocket();
         client.Options.SetRequestHeader("Authorization", $"Bearer {WebNode.Token}");
         await Assert.ThrowsAsync<WebSocketException>(() => client.ConnectAsync(new Uri(node.Url), Cancel));
@@ -126,7 +127,7 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Join_at_a_url_without_a_node_names_MapGossip()
     {
-        await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null);
+        await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null);
         var result = Assert.Single(await node.Node.JoinAsync([node.Url + "/elsewhere"], Cancel));
         Assert.Equal(JoinFailure.Unreachable, result.Failure);
         Assert.Contains("MapGossip", result.Error!.Message, StringComparison.Ordinal);
@@ -135,16 +136,16 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Killed_node_is_detected_and_can_restart()
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         await using var first = await WebNode.StartAsync(cluster, null);
         await using var second = await WebNode.StartAsync(cluster, first.Url);
         var victim = await WebNode.StartAsync(cluster, first.Url);
-        await WebNode.FormedAsync(first.Node, second.Node, victim.Node);
+        await LocalCluster.FormedAsync(first.Node, second.Node, victim.Node);
         await victim.KillAsync();
         await Awaiting.UntilAsync(() => first.Node.View.Find(victim.Node.Id)!.State == MemberState.Dead && second.Node.View.Find(victim.Node.Id)!.State == MemberState.Dead);
 
         await using var successor = await WebNode.StartAsync(cluster, second.Url, port: new Uri(victim.Url).Port);
-        await WebNode.FormedAsync(first.Node, second.Node, successor.Node);
+        await LocalCluster.FormedAsync(first.Node, second.Node, successor.Node);
         await WebNode.TalkAsync(first.Node, successor.Node);
     }
 
@@ -153,10 +154,10 @@ public sealed class WebSocketLinkTests
     {
         // With keys a node always dials a web address itself. Without them it would use the connection of a peer that dialled sooner.
         var key = GossipKeys.Generate();
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         await using var first = await WebNode.StartAsync(cluster, null, options => options.EncryptionKeys.Add(key));
         await using var second = await WebNode.StartAsync(cluster, first.Url, options => options.EncryptionKeys.Add(key));
-        await WebNode.FormedAsync(first.Node, second.Node);
+        await LocalCluster.FormedAsync(first.Node, second.Node);
         var sockets = first.Node.Runtime.Sockets;
         var dialled = sockets.Counters.ConnectionsDialled.Value;
         sockets.Disconnect(first.Node.View.Find(second.Node.Id)!.Endpoint, static _ => false, new IOException("The test cut it."));
@@ -167,7 +168,7 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Silent_WebSocket_is_closed()
     {
-        await using var node = await WebNode.StartAsync(WebNode.NewCluster(), null);
+        await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null);
         using var silent = new ClientWebSocket();
         silent.Options.SetRequestHeader("Authorization", $"Bearer {WebNode.Token}");
         await silent.ConnectAsync(new Uri(node.Url), Cancel);
@@ -177,7 +178,7 @@ public sealed class WebSocketLinkTests
     [Fact]
     public async Task Node_behind_a_blocked_port_is_reached_by_its_url()
     {
-        var cluster = WebNode.NewCluster();
+        var cluster = LocalCluster.NewName();
         var blocked = Samples.FreePorts.Find(1)[0];
         await using var both = await WebNode.StartAsync(cluster, null, options =>
         {
@@ -187,7 +188,7 @@ public sealed class WebSocketLinkTests
             options.AdvertiseAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{blocked}"); // no node listens there
         });
         await using var other = await WebNode.StartAsync(cluster, both.Url);
-        await WebNode.FormedAsync(both.Node, other.Node);
+        await LocalCluster.FormedAsync(both.Node, other.Node);
         await WebNode.TalkAsync(other.Node, both.Node);
         Assert.Equal(blocked, other.Node.View.Find(both.Node.Id)!.Address.Port);
     }

@@ -1,50 +1,37 @@
-using System.Globalization;
 using System.Text.Json;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tool.Tests;
 
-/// <summary>Two members with a table, which the verbs under test use.</summary>
+/// <summary>A fixture with two members and a table, which the verbs under test use. They have the default timing, like the tool.</summary>
 public sealed class ToolCluster : IAsyncLifetime
 {
-    private static int _count;
-
-    private bool _isFirstKilled;
+    private readonly LocalCluster _cluster = new();
 
     public GossipNode First { get; private set; } = null!;
 
     public GossipNode Second { get; private set; } = null!;
 
-    internal string Name { get; } = string.Create(CultureInfo.InvariantCulture, $"tool-{Environment.ProcessId}-{Interlocked.Increment(ref _count)}");
+    internal string Name => _cluster.Name;
 
-    internal string Seed => First.View.Local.Address.ToString();
+    internal string Seed => LocalCluster.Address(First);
 
     /// <summary>The arguments that lead to this cluster and to no other one.</summary>
     internal string[] Place => ["--cluster", Name, "--seed", Seed];
 
     public async ValueTask InitializeAsync()
     {
-        First = await GossipNode.StartAsync(Options("web", TableFounding.Single));
-        Second = await GossipNode.StartAsync(Options("worker", TableFounding.Never, Seed));
+        First = await _cluster.AddAsync(Options("web", TableFounding.Single));
+        Second = await _cluster.AddAsync(Options("worker", TableFounding.Never, Seed));
         await First.WaitForMembersAsync(2).InTime();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await Second.DisposeAsync();
-        if (!_isFirstKilled)
-        {
-            await First.DisposeAsync();
-        }
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     /// <summary>Ends the first node, the only voter, as a crash would.</summary>
-    internal async Task KillFirstAsync()
-    {
-        _isFirstKilled = true;
-        await First.RuntimeOrNull!.DisposeAsync();
-    }
+    internal Task KillFirstAsync() => _cluster.KillAsync(First);
 
     /// <summary>Runs a verb in this cluster to its end.</summary>
     internal Task<ToolResult> RunAsync(params string[] arguments) => new ToolRun([.. arguments[..1], .. Place, .. arguments[1..]]).EndAsync();
@@ -62,7 +49,7 @@ public sealed class ToolCluster : IAsyncLifetime
 
     private GossipOptions Options(string tag, TableFounding founding, params string[] seeds)
     {
-        var options = new GossipOptions { ClusterName = Name, BindAddress = "127.0.0.1:0", ApplicationVersion = "1.2", Tags = { tag }, Table = new TableOptions { Founding = founding } };
+        var options = new GossipOptions { ClusterName = Name, BindAddress = LocalCluster.NewAddress(), ApplicationVersion = "1.2", Tags = { tag }, Table = new TableOptions { Founding = founding } };
         options.Metadata["zone"] = "a";
         foreach (var seed in seeds)
         {

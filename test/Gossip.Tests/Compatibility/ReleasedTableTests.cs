@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Xunit;
@@ -8,16 +9,11 @@ namespace Gossip.Tests.Compatibility;
 /// <summary>Data directories written by commit aaeff4e (see test/Gossip.Compatibility) open with all their data.</summary>
 public sealed class ReleasedTableTests : IAsyncDisposable
 {
-    private readonly List<GossipNode> _nodes = [];
-    private readonly string _folder = Directory.CreateTempSubdirectory("gossip-released-").FullName;
+    private readonly LocalCluster _cluster = new() { Name = Stored.Cluster, StopsAtOnce = true };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public async ValueTask DisposeAsync()
-    {
-        await Task.WhenAll(_nodes.Select(node => node.StopAsync(new CancellationToken(canceled: true))));
-        Directory.Delete(_folder, recursive: true);
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData("log")]
@@ -27,12 +23,12 @@ public sealed class ReleasedTableTests : IAsyncDisposable
     public async Task Released_directory_opens_with_every_row_and_voter(string story)
     {
         var stored = new Stored(story);
-        foreach (var id in stored.Unpack(_folder))
+        foreach (var id in stored.Unpack(_cluster))
         {
             await StartAsync(id);
         }
 
-        foreach (var node in _nodes)
+        foreach (var node in _cluster.Nodes)
         {
             var table = await node.Table.ReadAllAsync(Token);
             Assert.Equal(stored.Version, $"{table.Version.Number} {table.Version.Etag}");
@@ -44,9 +40,9 @@ public sealed class ReleasedTableTests : IAsyncDisposable
         }
 
         // The table continues from there.
-        var before = await _nodes[0].Table.ReadAllAsync(Token);
-        Assert.True(await _nodes[0].Table.InsertRowAsync("today", new byte[1], before.Version, cancellationToken: Token));
-        Assert.Equal(before.Version.Number + 1, (await _nodes[^1].Table.ReadAllAsync(Token)).Version.Number);
+        var before = await _cluster[0].Table.ReadAllAsync(Token);
+        Assert.True(await _cluster[0].Table.InsertRowAsync("today", new byte[1], before.Version, cancellationToken: Token));
+        Assert.Equal(before.Version.Number + 1, (await _cluster[^1].Table.ReadAllAsync(Token)).Version.Number);
     }
 
     /// <summary>A crash during a write leaves an incomplete frame, whose reply was never sent.</summary>
@@ -56,15 +52,15 @@ public sealed class ReleasedTableTests : IAsyncDisposable
     public async Task Released_directory_with_a_torn_tail_opens_without_the_last_write(string story, string last)
     {
         var stored = new Stored(story);
-        var id = Assert.Single(stored.Unpack(_folder));
-        var log = Directory.GetFiles(Path.Combine(_folder, id), "log-*").Single();
+        var id = Assert.Single(stored.Unpack(_cluster));
+        var log = Directory.GetFiles(_cluster.DirectoryOf(id), "log-*").Single();
         await using (var file = File.OpenWrite(log))
         {
             file.SetLength(file.Length - 1);
         }
 
         await StartAsync(id);
-        var table = await _nodes[0].Table.ReadAllAsync(Token);
+        var table = await _cluster[0].Table.ReadAllAsync(Token);
         string[] others = [.. stored.Rows.Where(row => !row.StartsWith(Hex(last), StringComparison.Ordinal))];
         Assert.Equal(stored.Rows.Length - 1, others.Length);
         Assert.Equal(others, table.Rows.Where(row => row.Key != last).Select(Line));
@@ -73,20 +69,9 @@ public sealed class ReleasedTableTests : IAsyncDisposable
 
     private async Task StartAsync(string id)
     {
-        var options = new GossipOptions
-        {
-            ClusterName = Stored.Cluster,
-            BindAddress = "127.0.0.1:0",
-            Profile = GossipProfile.Local,
-            Table = new TableOptions { DataDirectory = Path.Combine(_folder, id), Founding = TableFounding.Never, OperationTimeout = TimeSpan.FromSeconds(30) },
-        };
-        if (_nodes.Count > 0)
-        {
-            options.Seeds.Add(_nodes[0].View.Local.Address.ToString());
-        }
-
-        _nodes.Add(await GossipNode.StartAsync(options, cancellationToken: Token));
-        Assert.Equal(id, $"{_nodes[^1].Id}"); // whatever its address
+        var table = new TableOptions { DataDirectory = _cluster.DirectoryOf(id), Founding = TableFounding.Never, OperationTimeout = TimeSpan.FromSeconds(30) };
+        var node = await _cluster.AddAsync(options => options.Table = table);
+        Assert.Equal(id, $"{node.Id}"); // whatever its address
     }
 
     private static string Line(TableRow row) => $"{Hex(row.Key)} {row.Etag} {row.IsTerminal} {Convert.ToHexStringLower(row.Value.Span)}".TrimEnd();
@@ -116,13 +101,13 @@ public sealed class ReleasedTableTests : IAsyncDisposable
         public string[] Rows => Of("row");
 
         /// <summary>Creates the directories, and returns the nodes that they belong to.</summary>
-        public string[] Unpack(string folder)
+        public string[] Unpack(LocalCluster cluster)
         {
             var files = Of("file").Select(static line => line.Split(' ')).ToList();
             foreach (var file in files)
             {
-                Directory.CreateDirectory(Path.Combine(folder, file[0]));
-                File.WriteAllBytes(Path.Combine(folder, file[0], file[1]), file.Length > 2 ? Convert.FromHexString(file[2]) : []);
+                Directory.CreateDirectory(cluster.DirectoryOf(file[0]));
+                File.WriteAllBytes(Path.Combine(cluster.DirectoryOf(file[0]), file[1]), file.Length > 2 ? Convert.FromHexString(file[2]) : []);
             }
 
             return [.. files.Select(static file => file[0]).Distinct()];

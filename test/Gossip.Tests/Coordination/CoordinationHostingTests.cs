@@ -16,7 +16,7 @@ public sealed class CoordinationHostingTests
     public async Task Register_exists_from_the_first_use_on_and_all_nodes_share_it()
     {
         await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
-        Assert.All(nodes.Cluster.Nodes, node => Assert.Null(node.Runtime.Coordination!.Host));
+        Assert.All(nodes.Nodes, node => Assert.Null(node.Runtime.Coordination!.Host));
         Assert.False(Directory.Exists(Path.Combine(nodes.DirectoryOf(0), "coordination")));
 
         Assert.Null(await nodes[0].GetCoordinationStatusAsync(Token));
@@ -25,7 +25,7 @@ public sealed class CoordinationHostingTests
         var version = (await nodes[0].Table.ReadAllAsync(Token)).Version;
         Assert.Equal(CoordinationOutcome.Done, (await CoordinationNodes.SetAsync(nodes[1], "color", "blue")).Outcome);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(nodes[2], "color"));
-        await Awaiting.UntilAsync(() => nodes.Cluster.Nodes.All(static node => node.Runtime.Coordination!.Host is not null));
+        await Awaiting.UntilAsync(() => nodes.Nodes.All(static node => node.Runtime.Coordination!.Host is not null));
 
         var table = await nodes[0].Table.ReadAllAsync(Token);
         Assert.Equal((version.Number + 1, 0), (table.Version.Number, table.Rows.Length));
@@ -37,7 +37,7 @@ public sealed class CoordinationHostingTests
     public async Task Nodes_that_use_it_first_at_the_same_time_share_one_register()
     {
         await using var nodes = await CoordinationNodes.StartAsync();
-        var counts = await Task.WhenAll(nodes.Cluster.Nodes.Select(static async node =>
+        var counts = await Task.WhenAll(nodes.Nodes.Select(static async node =>
             (await node.Coordination.WriteAsync(new WriteStore([], [new AddToEntry("count", 1)]), Token)).Number));
         Assert.Equal([1, 2, 3], counts.Order());
     }
@@ -104,10 +104,10 @@ public sealed class CoordinationHostingTests
         await Awaiting.UntilAsync(() => nodes[0].Runtime.Coordination!.Host is not null);
         var store = nodes[0].Runtime.Coordination!.Host!.Agreement.Setup.Acceptor.Store;
         Assert.Equal(nodes[0].Runtime.Table!.Agreement.Setup.Acceptor.Store, store);
-        await nodes.Cluster.KillAsync(nodes[0]);
+        await nodes.KillAsync(nodes[0]);
         Directory.Delete(Path.Combine(nodes.DirectoryOf(0), "coordination"), recursive: true);
 
-        var restarted = await nodes.StartVoterAsync(0);
+        var restarted = await nodes.StartVoterAsync(0, isDurable: true);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(restarted, "color"));
         Assert.NotEqual(store, restarted.Runtime.Coordination!.Host!.Agreement.Setup.Acceptor.Store);
     }

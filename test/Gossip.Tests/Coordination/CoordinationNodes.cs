@@ -6,56 +6,40 @@ using Xunit;
 
 namespace Gossip.Tests.Coordination;
 
-/// <summary>Real nodes on loopback that share locks and a store.</summary>
-internal sealed class CoordinationNodes : IAsyncDisposable
+/// <summary>Starts and uses the nodes of a <see cref="LocalCluster"/> that share locks and a store.</summary>
+internal static class CoordinationNodes
 {
     public const int Voters = 3;
 
-    private readonly string? _directory;
-
-    public CoordinationNodes(bool isDurable = false) => _directory = isDurable ? Directory.CreateTempSubdirectory("gossip-locks-").FullName : null;
-
-    public LocalCluster Cluster { get; } = new();
-
-    public GossipNode this[int index] => Cluster.Nodes.ElementAt(index);
-
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>Three voters. Their table exists.</summary>
-    public static async Task<CoordinationNodes> StartAsync(bool isDurable = false)
+    /// <summary>Starts three voters, and waits for their table. They end at once, because many tests end with locks held.</summary>
+    public static Task<LocalCluster> StartAsync(bool isDurable = false) => new LocalCluster { StopsAtOnce = true }.SetUpAsync(async nodes =>
     {
-        var nodes = new CoordinationNodes(isDurable);
-        await nodes.StartVotersAsync();
+        await nodes.StartVotersAsync(isDurable);
 
         // The first user chooses the voters of the lock store among the nodes whose stores it knows.
-        foreach (var node in nodes.Cluster.Nodes)
+        foreach (var node in nodes.Nodes)
         {
             await Awaiting.UntilAsync(async () =>
                 (await node.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter is { State: TableAcceptorState.Serving, IsDurable: not null }) == Voters);
         }
+    });
 
-        return nodes;
-    }
-
-    public async Task StartVotersAsync()
+    public static async Task StartVotersAsync(this LocalCluster nodes, bool isDurable)
     {
         for (var i = 0; i < Voters; i++)
         {
-            await StartVoterAsync(i);
+            await nodes.StartVoterAsync(i, isDurable);
         }
 
-        await this[0].Table.ReadAllAsync(Token);
+        await nodes[0].Table.ReadAllAsync(Token);
     }
 
-    public Task<GossipNode> StartVoterAsync(int index) => Cluster.AddAsync(options => options.Table = new TableOptions
-    {
-        InitialNodes = Voters,
-        DataDirectory = _directory is null ? null : DirectoryOf(index),
-    });
+    public static Task<GossipNode> StartVoterAsync(this LocalCluster nodes, int index, bool isDurable) =>
+        nodes.AddAsync(options => options.Table = new TableOptions { InitialNodes = Voters, DataDirectory = isDurable ? nodes.DirectoryOf(index) : null });
 
-    public Task<GossipNode> StartClientAsync() => Cluster.AddAsync(options => (options.Client, options.Table) = (true, new TableOptions()));
-
-    public string DirectoryOf(int index) => Path.Combine(_directory!, $"{index}");
+    public static Task<GossipNode> StartClientAsync(this LocalCluster nodes) => nodes.AddAsync(options => (options.Client, options.Table) = (true, new TableOptions()));
 
     public static async Task<CoordinationResult> SetAsync(GossipNode node, string key, string value) =>
         await node.Coordination.WriteAsync(new WriteStore([], [new SetEntry(key, PayloadKind.Text, Encoding.UTF8.GetBytes(value))]), Token);
@@ -64,12 +48,12 @@ internal sealed class CoordinationNodes : IAsyncDisposable
         (await node.Coordination.ReadAsync(Token)).Find(key) is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
 
     /// <summary>The node that counts the leases.</summary>
-    public async Task<GossipNode> CoordinatorAsync()
+    public static async Task<GossipNode> CoordinatorAsync(this LocalCluster nodes)
     {
         GossipNode? coordinator = null;
         await Awaiting.UntilAsync(async () =>
         {
-            foreach (var node in Cluster.Nodes)
+            foreach (var node in nodes.Nodes)
             {
                 coordinator = node.Runtime.Coordination?.Host is { } host && await host.Agreement.InvokeAsync(static (engine, _) => engine.IsLeading, Token) ? node : coordinator;
             }
@@ -81,14 +65,4 @@ internal sealed class CoordinationNodes : IAsyncDisposable
 
     public static async Task<IHeldLock> LockAsync(GossipNode node, string name = "job") =>
         (await node.Coordination.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, Token))!;
-
-    public async ValueTask DisposeAsync()
-    {
-        // Many tests end with locks held, which an orderly stop would wait for.
-        await Task.WhenAll(Cluster.Nodes.Select(static node => node.StopAsync(new CancellationToken(canceled: true))));
-        if (_directory is not null)
-        {
-            Directory.Delete(_directory, recursive: true);
-        }
-    }
 }

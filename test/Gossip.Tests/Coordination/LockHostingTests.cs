@@ -33,8 +33,8 @@ public sealed class LockHostingTests
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var coordinator = await nodes.CoordinatorAsync();
         var first = await CoordinationNodes.LockAsync(coordinator);
-        var waiting = CoordinationNodes.LockAsync(nodes.Cluster.Nodes.First(node => node != coordinator));
-        await nodes.Cluster.KillAsync(coordinator);
+        var waiting = CoordinationNodes.LockAsync(nodes.Nodes.First(node => node != coordinator));
+        await nodes.KillAsync(coordinator);
         Assert.True(first.Lost.IsCancellationRequested);
         var second = await waiting.WaitAsync(TimeSpan.FromMinutes(1), Token); // TakeoverTests measures the time that it takes
         Assert.True(second.Token > first.Token);
@@ -45,8 +45,8 @@ public sealed class LockHostingTests
     {
         await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
-        await nodes.Cluster.KillAsync(nodes[2]);
-        await nodes.Cluster.KillAsync(nodes[1]);
+        await nodes.KillAsync(nodes[2]);
+        await nodes.KillAsync(nodes[1]);
 
         var waiting = nodes[0].Locks.AcquireAsync("job", cancellationToken: Token);
         var failures = await Task.WhenAll(
@@ -90,12 +90,12 @@ public sealed class LockHostingTests
         await using var nodes = await CoordinationNodes.StartAsync(isDurable);
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var token = (await CoordinationNodes.LockAsync(nodes[0])).Token;
-        foreach (var node in nodes.Cluster.Nodes.ToArray())
+        foreach (var node in nodes.Nodes.ToArray())
         {
-            await nodes.Cluster.KillAsync(node);
+            await nodes.KillAsync(node);
         }
 
-        await nodes.StartVotersAsync();
+        await nodes.StartVotersAsync(isDurable);
         Assert.Equal(isDurable ? "blue" : null, await CoordinationNodes.GetAsync(nodes[0], "color"));
         Assert.True((await CoordinationNodes.LockAsync(nodes[1])).Token > token);
     }
@@ -106,16 +106,16 @@ public sealed class LockHostingTests
         await using var nodes = await CoordinationNodes.StartAsync();
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var first = await CoordinationNodes.LockAsync(nodes[0]);
-        foreach (var node in nodes.Cluster.Nodes.Skip(1).ToArray())
+        foreach (var node in nodes.Nodes.Skip(1).ToArray())
         {
-            await nodes.Cluster.KillAsync(node);
+            await nodes.KillAsync(node);
         }
 
         await Awaiting.UntilAsync(async () => !(await nodes[0].GetTableStatusAsync(Token)).HasQuorum && !(await nodes[0].GetCoordinationStatusAsync(Token))!.HasQuorum);
         await nodes[0].TableRecovery.RecoverAsync(Token);
         var succession = await nodes[0].CoordinationRecovery.RecoverAsync(Token);
         Assert.Equal(succession.Successor, (await nodes[0].GetCoordinationStatusAsync(Token))!.Incarnation);
-        var newcomer = await nodes.StartVoterAsync(1);
+        var newcomer = await nodes.StartVoterAsync(1, isDurable: false);
         var second = await CoordinationNodes.LockAsync(newcomer);
         Assert.True(first.Lost.IsCancellationRequested);
         Assert.True(second.Token > first.Token);

@@ -28,7 +28,7 @@ public sealed class LockProcessTests : IDisposable
         await using var nodes = await CoordinationNodes.StartAsync();
         for (var user = 0; user < Users; user++)
         {
-            _users.Add(ChildTest.Start(typeof(LockProcessTests), nameof(User), (Setting, string.Join('|', nodes.Cluster.Name, LocalCluster.Address(nodes[0]), PathOf(user)))));
+            _users.Add(ChildTest.Start(typeof(LockProcessTests), nameof(User), (Setting, string.Join('|', nodes.Name, LocalCluster.Address(nodes[0]), PathOf(user)))));
         }
 
         await Awaiting.UntilAsync(() => Enumerable.Range(0, Users).All(user => File.Exists(PathOf(user))));

@@ -1,3 +1,4 @@
+using Gossip.Tests.Node;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -106,7 +107,7 @@ public sealed class LockStopTests
         var held = await node.Locks.AcquireAsync("job", cancellationToken: Token);
 
         await node.LeaveAsync(Token).InTime();
-        await node.JoinAsync([Node.LocalCluster.Address(nodes[0])], Token);
+        await node.JoinAsync([LocalCluster.Address(nodes[0])], Token);
         var again = node.Locks.AcquireAsync("job", cancellationToken: Token);
 
         if (expires)
@@ -121,11 +122,11 @@ public sealed class LockStopTests
         }
     }
 
-    private static Task<GossipNode> StartHolderAsync(CoordinationNodes nodes, TimeSpan stopTimeout, TimeSpan leaseTime, LogLines? log = null)
+    private static Task<GossipNode> StartHolderAsync(LocalCluster nodes, TimeSpan stopTimeout, TimeSpan leaseTime, LogLines? log = null)
     {
-        var options = nodes.Cluster.Options();
+        var options = nodes.Options();
         (options.StopTimeout, options.Table) = (stopTimeout, new TableOptions { Votes = false, LeaseTime = leaseTime });
-        options.Seeds.Add(Node.LocalCluster.Address(nodes[0]));
+        options.Seeds.Add(LocalCluster.Address(nodes[0]));
         return GossipNode.StartAsync(options, log, cancellationToken: Token);
     }
 

@@ -35,7 +35,7 @@ public sealed class StarvedPoolTests
         var directory = Directory.CreateTempSubdirectory("gossip-starved-");
         try
         {
-            await using var cluster = new LocalCluster(way);
+            await using var cluster = new LocalCluster(options => way.Apply(options));
             for (var i = 0; i < 4; i++)
             {
                 var table = new TableOptions { LeaseTime = LeaseTime, OperationTimeout = Patience, DataDirectory = Path.Combine(directory.FullName, $"{i}") };

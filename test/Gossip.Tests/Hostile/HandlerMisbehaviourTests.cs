@@ -35,8 +35,9 @@ public sealed class HandlerMisbehaviourTests
     {
         ThreadPool.GetMinThreads(out var workers, out var ports);
         ThreadPool.SetMinThreads(Math.Max(workers, SpareThreads), ports);
-        await using var other = await LiveNodes.StartAsync();
-        var node = await LiveNodes.StartAsync(other, options => options.StopTimeout = TimeSpan.FromSeconds(1));
+        await using var cluster = new LocalCluster();
+        var other = await cluster.AddAloneAsync();
+        var node = await cluster.JoinAsync(other, options => options.StopTimeout = TimeSpan.FromSeconds(1));
         using var release = new ManualResetEventSlim();
         var called = 0;
         using var handler = node.Messages.Handle(Type, (_, _) =>

@@ -33,8 +33,9 @@ public sealed class JoinRefusalTests
     [Fact]
     public async Task Join_refused_by_the_newcomers_version_check_adds_no_member()
     {
-        await using var host = await LiveNodes.StartAsync(options => options.ApplicationVersion = "1.0");
-        await using var newcomer = await LiveNodes.StartAsync(options => options.AcceptApplicationVersion = version => version != "1.0");
+        await using var cluster = new LocalCluster();
+        var host = await cluster.AddAloneAsync(options => options.ApplicationVersion = "1.0");
+        var newcomer = await cluster.AddAloneAsync(options => options.AcceptApplicationVersion = version => version != "1.0");
 
         var result = Assert.Single(await newcomer.JoinAsync([host.Address()], Cancellation));
 

@@ -15,7 +15,8 @@ public sealed class OwnSeedTests
     public async Task Join_at_the_nodes_own_address_fails_and_says_so(bool keyed)
     {
         await using var tap = new WireTap();
-        await using var node = await LiveNodes.StartAsync(options =>
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync(options =>
         {
             options.AdvertiseAddress = tap.Address;
             if (keyed)
@@ -38,9 +39,10 @@ public sealed class OwnSeedTests
     [Fact]
     public async Task Node_with_itself_among_its_seeds_joins_the_others()
     {
-        await using var other = await LiveNodes.StartAsync();
         await using var tap = new WireTap();
-        await using var node = await LiveNodes.StartAsync(options =>
+        await using var cluster = new LocalCluster();
+        var other = await cluster.AddAloneAsync();
+        var node = await cluster.AddAloneAsync(options =>
         {
             options.AdvertiseAddress = tap.Address;
             options.Seeds.Add(tap.Address);

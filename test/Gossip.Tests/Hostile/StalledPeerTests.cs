@@ -20,10 +20,11 @@ public sealed class StalledPeerTests
     public async Task Sends_to_a_stalled_peer_fail_and_others_are_served()
     {
         await using var tap = new WireTap();
-        await using var a = await LiveNodes.StartAsync(options => options.AdvertiseAddress = tap.Address);
+        await using var cluster = new LocalCluster();
+        var a = await cluster.AddAloneAsync(options => options.AdvertiseAddress = tap.Address);
         tap.LeadTo(a.Runtime.Sockets.LocalEndpoint.ToIPEndPoint());
-        await using var stalled = await LiveNodes.StartAsync(a);
-        await using var well = await LiveNodes.StartAsync(a);
+        var stalled = await cluster.JoinAsync(a);
+        var well = await cluster.JoinAsync(a);
         await a.Messages.SendAsync(Target.Node(stalled.Id), Type, MessagePayload.FromText("a stream to it"), Short, Cancellation);
         using var handler = well.Messages.Handle(Type, (_, _) => ValueTask.CompletedTask);
         tap.StreamsStand = true;

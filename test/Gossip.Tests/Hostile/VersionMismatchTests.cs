@@ -31,7 +31,8 @@ public sealed class VersionMismatchTests
     [InlineData(2, 9, JoinStatus.Accepted)]
     public async Task Join_at_a_host_of_another_version_reports_a_mismatch(byte min, byte max, object answer)
     {
-        await using var node = await LiveNodes.StartAsync();
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync();
         using var host = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         host.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         host.Listen();
@@ -52,7 +53,8 @@ public sealed class VersionMismatchTests
     [InlineData(2, 9)]
     public async Task Join_request_of_another_version_is_refused_with_the_cause(byte min, byte max)
     {
-        await using var node = await LiveNodes.StartAsync();
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync();
         using var stranger = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await stranger.ConnectAsync(node.View.Local.Address, Cancellation);
         await stranger.SendAsync(FrameDecoderTests.Frame(Packet(node, min, max, MessageKind.JoinRequest, Token, default)), Cancellation);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Hosting;
 using Gossip.Tests.Discovery.Dns;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Samples;
@@ -14,10 +15,9 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
     private const int Nodes = 3;
     private const string Name = "app.example";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("gossip-ready-").FullName;
+    private readonly LocalCluster _cluster = new() { StopsAtOnce = true };
     private readonly int _port = FreePorts.Find(1)[0];
     private readonly ConcurrentQueue<string> _addresses = [];
-    private readonly List<GossipNode> _nodes = [];
     private readonly FakeDns _dns;
 
     public GossipHealthCheckTests() => _dns = new FakeDns((query, _) => [DnsBytes.Reply(
@@ -29,9 +29,8 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await KillAllAsync();
+        await _cluster.DisposeAsync();
         await _dns.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]
@@ -40,37 +39,34 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
         for (var index = 0; index < Nodes; index++)
         {
             await StartAsync(index);
-            await IsAsync(_nodes[^1], index < Nodes - 1 ? HealthStatus.Degraded : HealthStatus.Healthy);
+            await IsAsync(_cluster[^1], index < Nodes - 1 ? HealthStatus.Degraded : HealthStatus.Healthy);
         }
 
         // A read without the last node needs the vote of the first one, so the first one has the table on its disk.
-        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_nodes.Select(static node => node.GetTableStatusAsync(Token)))).All(static status => status is { IsVoter: true, Acceptors.Length: Nodes }));
-        await _nodes[^1].RuntimeOrNull!.DisposeAsync();
-        _nodes.RemoveAt(Nodes - 1);
-        await _nodes[0].Table.ReadAllAsync(Token);
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(static node => node.GetTableStatusAsync(Token)))).All(static status => status is { IsVoter: true, Acceptors.Length: Nodes }));
+        await _cluster.KillAsync(_cluster[^1]);
+        await _cluster[0].Table.ReadAllAsync(Token);
 
         // All start again, one after the other. The first one has a third of the votes.
         await KillAllAsync();
         await StartAsync(0);
-        await IsAsync(_nodes[0], HealthStatus.Degraded);
+        await IsAsync(_cluster[0], HealthStatus.Degraded);
 
         // Where there is a table, others can be found: a name that leads nowhere is misspelled, and an address that does not answer is theirs.
         _addresses.Clear();
-        await IsAsync(_nodes[0], HealthStatus.Unhealthy);
+        await IsAsync(_cluster[0], HealthStatus.Unhealthy);
         _addresses.Enqueue(Address(1)); // first, so that the name never leads to this node alone
         _addresses.Enqueue(Address(0));
-        await IsAsync(_nodes[0], HealthStatus.Unhealthy);
+        await IsAsync(_cluster[0], HealthStatus.Unhealthy);
     }
 
     [Fact]
     public async Task Node_that_lost_the_others_is_not_ready()
     {
         await Task.WhenAll(Enumerable.Range(0, Nodes).Select(StartAsync));
-        await IsAsync(_nodes[^1], HealthStatus.Healthy);
-        var last = _nodes[^1];
-        _nodes.Remove(last);
-        await KillAllAsync();
-        _nodes.Add(last);
+        await IsAsync(_cluster[^1], HealthStatus.Healthy);
+        var last = _cluster[^1];
+        await KillAllAsync(except: last);
         _addresses.Enqueue($"{last.View.Local.Address.Address}");
         await IsAsync(last, HealthStatus.Unhealthy);
     }
@@ -84,26 +80,21 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
     {
         var options = new GossipOptions
         {
-            ClusterName = "ready",
+            ClusterName = _cluster.Name,
             BindAddress = $"{Address(index)}:{_port}",
             Profile = GossipProfile.Local,
             Seeds = { $"{Name}:{_port}" },
             SeedsMustResolve = false,
             DnsServers = { $"{_dns.Endpoint}" },
-            Table = new TableOptions { DataDirectory = Path.Combine(_folder, $"{index}"), InitialNodes = Nodes },
+            Table = new TableOptions { DataDirectory = _cluster.DirectoryOf(index), InitialNodes = Nodes },
         };
-        var node = await GossipNode.StartAsync(options, cancellationToken: Token);
-        lock (_nodes)
-        {
-            _nodes.Add(node);
-            _addresses.Enqueue(Address(index));
-        }
+        await _cluster.AddAsync(options);
+        _addresses.Enqueue(Address(index));
     }
 
-    private async Task KillAllAsync()
+    private async Task KillAllAsync(GossipNode? except = null)
     {
-        await Task.WhenAll(_nodes.Select(static node => node.RuntimeOrNull!.DisposeAsync().AsTask()));
-        _nodes.Clear();
+        await Task.WhenAll(_cluster.Nodes.Where(node => node != except).Select(_cluster.KillAsync));
         _addresses.Clear();
     }
 }

@@ -27,8 +27,9 @@ public sealed class GossipTracingTests
         ActivitySource.AddActivityListener(listener);
         using var root = new Activity("test").AddBaggage("key", "value").Start();
         root.TraceStateString = "key=value";
-        await using var from = await LiveNodes.StartAsync();
-        await using var to = await LiveNodes.StartAsync(from);
+        await using var cluster = new LocalCluster();
+        var from = await cluster.AddAloneAsync();
+        var to = await cluster.JoinAsync(from);
         var arrived = new TaskCompletionSource<IReadOnlyDictionary<string, string>>();
         using var handler = to.Messages.Handle(TextType, (context, _) =>
         {

@@ -24,8 +24,9 @@ public sealed class CertificateReloadTests : IDisposable
     {
         var logs = new LogLines();
         Write("node.pem", Pem(Authority.Issue("first")));
-        await using var node = await StartAsync(logs);
-        await using var member = await LiveNodes.StartAsync(node, options => options.Tls = Authority.Options());
+        await using var cluster = new LocalCluster();
+        var node = await StartAsync(cluster, logs);
+        var member = await cluster.JoinAsync(node, options => options.Tls = Authority.Options());
         Assert.Equal("first", await SeenAsync(node));
         var counters = node.Runtime.Sockets.Counters;
 
@@ -57,10 +58,11 @@ public sealed class CertificateReloadTests : IDisposable
     {
         var next = new TestAuthority("next");
         Write("node.pem", Pem(Authority.Issue()));
-        await using var node = await StartAsync(null);
+        await using var cluster = new LocalCluster();
+        var node = await StartAsync(cluster, null);
         var options = next.Options();
         options.AuthoritiesSelector = () => [next.Root, Authority.Root];
-        await using var newcomer = await LiveNodes.StartAsync(one => one.Tls = options);
+        var newcomer = await cluster.AddAloneAsync(one => one.Tls = options);
         Assert.Equal(JoinFailure.CertificateRefused, Assert.Single(await newcomer.JoinAsync([node.Address()], Cancel)).Failure);
 
         Write("authorities.pem", $"{Authority.Root.ExportCertificatePem()}\n{next.Root.ExportCertificatePem()}");
@@ -85,7 +87,7 @@ public sealed class CertificateReloadTests : IDisposable
         options.AuthoritiesFile = Named("empty.pem");
         Assert.Contains("AuthoritiesFile cannot be used", Refusal(), StringComparison.Ordinal);
 
-        string Refusal() => Assert.Throws<GossipOptionsException>(() => GossipNode.Create(LiveNodes.Options(node => node.Tls = options))).Message;
+        string Refusal() => Assert.Throws<GossipOptionsException>(() => GossipNode.Create(new GossipOptions { Tls = options })).Message;
     }
 
     /// <summary>All formats of certificate files.</summary>
@@ -124,8 +126,9 @@ public sealed class CertificateReloadTests : IDisposable
                 break;
         }
 
-        await using var node = await LiveNodes.StartAsync(options => options.Tls = tls);
-        await using var member = await LiveNodes.StartAsync(node, options => options.Tls = Authority.Options());
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync(options => options.Tls = tls);
+        var member = await cluster.JoinAsync(node, options => options.Tls = Authority.Options());
         Assert.Equal("from a file", await SeenAsync(node));
     }
 
@@ -145,5 +148,5 @@ public sealed class CertificateReloadTests : IDisposable
         return new TlsOptions { CertificateFile = Named("node.pem"), AuthoritiesFile = Named("authorities.pem") };
     }
 
-    private Task<GossipNode> StartAsync(LogLines? logs) => GossipNode.StartAsync(LiveNodes.Options(options => options.Tls = Tls()), logs, cancellationToken: Cancel);
+    private Task<GossipNode> StartAsync(LocalCluster cluster, LogLines? logs) => cluster.AddAloneAsync(options => options.Tls = Tls(), logs);
 }

@@ -55,8 +55,9 @@ public sealed class RefusedNodeTests
     {
         TestContext.Current.TestOutputHelper?.WriteLine(difference);
         var logs = new LogLines();
-        await using var host = await GossipNode.StartAsync(LiveNodes.Options(here), logs, cancellationToken: Cancellation);
-        await using var newcomer = await GossipNode.StartAsync(LiveNodes.Options(there), cancellationToken: Cancellation);
+        await using var cluster = new LocalCluster();
+        var host = await cluster.AddAloneAsync(here, logs);
+        var newcomer = await cluster.AddAloneAsync(there);
         var (before, after) = (host.View.Local.Instance, newcomer.View.Local.Instance);
 
         var result = Assert.Single(await newcomer.JoinAsync([host.Address()], Cancellation));

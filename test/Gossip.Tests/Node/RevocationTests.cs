@@ -35,8 +35,9 @@ public sealed class RevocationTests
         var published = list.Build(authority.Root, 1, DateTimeOffset.UtcNow.AddHours(1), HashAlgorithmName.SHA256);
         var serving = ServeAsync(server, published);
 
-        await using var host = await StartAsync(good, mode);
-        await using var newcomer = await StartAsync(other, X509RevocationMode.NoCheck);
+        await using var cluster = new LocalCluster();
+        var host = await StartAsync(good, mode);
+        var newcomer = await StartAsync(other, X509RevocationMode.NoCheck);
         var result = Assert.Single(await newcomer.JoinAsync([host.Address()], Cancel));
         Assert.Equal(failure, result.Failure);
         Assert.Contains(told, result.Error?.Message ?? "", StringComparison.Ordinal);
@@ -44,7 +45,7 @@ public sealed class RevocationTests
         server.Stop();
         await serving;
 
-        Task<GossipNode> StartAsync(X509Certificate2 certificate, X509RevocationMode revocation) => LiveNodes.StartAsync(options =>
+        Task<GossipNode> StartAsync(X509Certificate2 certificate, X509RevocationMode revocation) => cluster.AddAloneAsync(options =>
         {
             options.Tls = authority.Options(certificate);
             options.Tls.RevocationMode = revocation;
@@ -59,12 +60,13 @@ public sealed class RevocationTests
         server.Start();
         using var good = authority.Issue();
         using var strange = new TestAuthority("strange").Issue(revocationList: $"http://{server.LocalEndpoint}/{Guid.NewGuid():N}.crl");
-        await using var host = await LiveNodes.StartAsync(options =>
+        await using var cluster = new LocalCluster();
+        var host = await cluster.AddAloneAsync(options =>
         {
             options.Tls = authority.Options(good);
             options.Tls.RevocationMode = X509RevocationMode.Online;
         });
-        await using var newcomer = await LiveNodes.StartAsync(options => options.Tls = authority.Options(strange));
+        var newcomer = await cluster.AddAloneAsync(options => options.Tls = authority.Options(strange));
 
         Assert.Equal(JoinFailure.CertificateRefused, Assert.Single(await newcomer.JoinAsync([host.Address()], Cancel)).Failure);
         Assert.False(server.Pending());

@@ -19,8 +19,9 @@ public sealed class StopTests
     [Fact]
     public async Task Hung_handler_does_not_prevent_the_leave_message()
     {
-        await using var other = await LiveNodes.StartAsync();
-        var node = await LiveNodes.StartAsync(other, options => options.StopTimeout = ShortStop);
+        await using var cluster = new LocalCluster();
+        var other = await cluster.AddAloneAsync();
+        var node = await cluster.JoinAsync(other, options => options.StopTimeout = ShortStop);
         var handling = new TaskCompletionSource();
         var never = new TaskCompletionSource();
         using var handler = node.Messages.Handle(TextType, async (_, _) =>
@@ -43,7 +44,8 @@ public sealed class StopTests
     public async Task Stop_ends_an_unanswered_join()
     {
         using var silent = Listen();
-        var node = await LiveNodes.StartAsync(options => options.Profile = GossipProfile.Wan);
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync(options => options.Profile = GossipProfile.Wan);
         var join = node.JoinAsync([silent.LocalEndPoint!.ToString()!], Cancellation);
         using var connection = await silent.AcceptAsync(Cancellation);
         Assert.False(join.IsCompleted);
@@ -57,7 +59,8 @@ public sealed class StopTests
     public async Task Stop_ends_a_start_in_progress()
     {
         using var silent = Listen();
-        var node = GossipNode.Create(LiveNodes.Options(options =>
+        await using var cluster = new LocalCluster();
+        var node = GossipNode.Create(cluster.Options(options =>
         {
             options.Profile = GossipProfile.Wan;
             options.Seeds.Add(silent.LocalEndPoint!.ToString()!);
@@ -75,8 +78,9 @@ public sealed class StopTests
     [Fact]
     public async Task Leave_with_a_cancelled_token_still_leaves()
     {
-        await using var other = await LiveNodes.StartAsync();
-        await using var node = await LiveNodes.StartAsync(other);
+        await using var cluster = new LocalCluster();
+        var other = await cluster.AddAloneAsync();
+        var node = await cluster.JoinAsync(other);
 
         await Record.ExceptionAsync(() => node.LeaveAsync(new CancellationToken(canceled: true)).InTime());
 
@@ -100,7 +104,8 @@ public sealed class StopTests
     [Fact]
     public async Task Ticks_end_when_the_node_stops()
     {
-        var node = await LiveNodes.StartAsync();
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync();
         await using var ticks = node.TicksAsync(TimeSpan.FromDays(1), Cancellation).GetAsyncEnumerator(Cancellation);
         var next = ticks.MoveNextAsync().AsTask();
         Assert.False(next.IsCompleted);

@@ -29,8 +29,9 @@ public sealed class TlsTests
     public async Task Client_without_a_certificate_joins_only_if_none_is_required(bool isRequired)
     {
         var logs = new LogLines();
-        await using var host = await GossipNode.StartAsync(LiveNodes.Options(options => options.Tls = With(Authority.Options(), tls => tls.RequireClientCertificate = isRequired)), logs, cancellationToken: Cancel);
-        await using var client = await LiveNodes.StartAsync(options =>
+        await using var cluster = new LocalCluster();
+        var host = await cluster.AddAloneAsync(options => options.Tls = With(Authority.Options(), tls => tls.RequireClientCertificate = isRequired), logs);
+        var client = await cluster.AddAloneAsync(options =>
         {
             options.Client = true;
             options.BindAddress = null;
@@ -52,8 +53,9 @@ public sealed class TlsTests
     [Fact]
     public async Task Nodes_join_with_certificates_that_carry_their_ids()
     {
-        await using var one = await StartAsync(One, Authority.Options(Authority.Issue(node: One)));
-        await using var other = await StartAsync(Other, Authority.Options(Authority.Issue(node: Other)), one);
+        await using var cluster = new LocalCluster();
+        var one = await StartAsync(cluster, One, Authority.Options(Authority.Issue(node: One)));
+        var other = await StartAsync(cluster, Other, Authority.Options(Authority.Issue(node: Other)), one);
         Assert.Equal([One, Other], one.View.Present.Select(member => member.Id).Order());
     }
 
@@ -61,9 +63,10 @@ public sealed class TlsTests
     public async Task AcceptNodeId_decides_which_node_a_certificate_belongs_to()
     {
         var options = With(Authority.Options(), tls => tls.AcceptNodeId = (certificate, node) => certificate.Subject == $"CN={node}");
-        await using var one = await StartAsync(One, options);
-        await using var other = await StartAsync(Other, Authority.Options(Authority.Issue($"{Other}")), one);
-        await using var impostor = await StartAsync(SomeNode(3), Authority.Options(Authority.Issue($"{Other}")));
+        await using var cluster = new LocalCluster();
+        var one = await StartAsync(cluster, One, options);
+        var other = await StartAsync(cluster, Other, Authority.Options(Authority.Issue($"{Other}")), one);
+        var impostor = await StartAsync(cluster, SomeNode(3), Authority.Options(Authority.Issue($"{Other}")));
         Assert.Equal(JoinFailure.NodeIdRefused, Assert.Single(await impostor.JoinAsync([one.Address()], Cancel)).Failure);
         Assert.Equal(2, one.View.Members.Length);
     }
@@ -72,8 +75,9 @@ public sealed class TlsTests
     public async Task Node_with_one_proven_id_cannot_send_as_another_node()
     {
         var logs = new LogLines();
-        await using var host = await GossipNode.StartAsync(LiveNodes.Options(options => options.Tls = Authority.Options()), logs, cancellationToken: Cancel);
-        await using var member = await StartAsync(Other, Authority.Options(Authority.Issue(node: Other)), host);
+        await using var cluster = new LocalCluster();
+        var host = await cluster.AddAloneAsync(options => options.Tls = Authority.Options(), logs);
+        var member = await StartAsync(cluster, Other, Authority.Options(Authority.Issue(node: Other)), host);
         var before = host.View.Find(Other)!;
 
         // It introduces itself correctly, and then sends a leave message in the name of the other node.
@@ -93,7 +97,8 @@ public sealed class TlsTests
     public async Task Datagrams_are_used_with_TLS_only_if_there_are_keys()
     {
         var logs = new LogLines();
-        await using var tls = await GossipNode.StartAsync(LiveNodes.Options(options => options.Tls = Authority.Options()), logs, cancellationToken: Cancel);
+        await using var cluster = new LocalCluster();
+        var tls = await cluster.AddAloneAsync(options => options.Tls = Authority.Options(), logs);
         await logs.FirstAsync("uses no datagrams");
         Assert.True(tls.Runtime.Transport.StreamOnly);
         Assert.True(tls.View.Local.TcpOnly);
@@ -102,7 +107,7 @@ public sealed class TlsTests
             udp.Bind(tls.View.Local.Address); // no node is there
         }
 
-        await using var both = await LiveNodes.StartAsync(options =>
+        var both = await cluster.AddAloneAsync(options =>
         {
             options.Tls = Authority.Options();
             options.EncryptionKeys.Add(SealBench.Key);
@@ -123,7 +128,8 @@ public sealed class TlsTests
             await stream.AuthenticateAsServerAsync(Authority.Issue("web server"));
             await stream.ReadAtLeastAsync(new byte[1], 1, throwOnEndOfStream: false, Cancel);
         }, Cancel);
-        await using var node = await StartAsync(One, Authority.Options());
+        await using var cluster = new LocalCluster();
+        var node = await StartAsync(cluster, One, Authority.Options());
         var result = Assert.Single(await node.JoinAsync([listener.LocalEndpoint.ToString()!], Cancel));
         Assert.Equal(JoinFailure.TlsMismatch, result.Failure);
         Assert.Contains("is not a gossip node", result.Error!.Message, StringComparison.Ordinal);
@@ -135,7 +141,8 @@ public sealed class TlsTests
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        await using var node = await StartAsync(One, Authority.Options());
+        await using var cluster = new LocalCluster();
+        var node = await StartAsync(cluster, One, Authority.Options());
         var result = Assert.Single(await node.JoinAsync([silent.LocalEndpoint.ToString()!], Cancel));
         Assert.True(result.Failure is JoinFailure.TlsMismatch or JoinFailure.TimedOut, $"{result.Failure}");
     }
@@ -148,9 +155,9 @@ public sealed class TlsTests
         return options;
     }
 
-    private static Task<GossipNode> StartAsync(NodeId id, TlsOptions tls, GossipNode? seed = null)
+    private static Task<GossipNode> StartAsync(LocalCluster cluster, NodeId id, TlsOptions tls, GossipNode? seed = null)
     {
-        return seed is null ? LiveNodes.StartAsync(Set) : LiveNodes.StartAsync(seed, Set);
+        return seed is null ? cluster.AddAloneAsync(Set) : cluster.JoinAsync(seed, Set);
 
         void Set(GossipOptions options)
         {

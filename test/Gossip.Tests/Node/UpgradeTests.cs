@@ -13,9 +13,10 @@ public sealed class UpgradeTests
     [Fact]
     public async Task Nodes_switch_to_the_new_protocol_when_the_last_old_node_leaves()
     {
-        await using var old = await LiveNodes.StartAsync(options => options.Versions = new(1, 1));
-        await using var a = await LiveNodes.StartAsync(old, options => options.Versions = new(1, 2));
-        await using var b = await LiveNodes.StartAsync(old, options => options.Versions = new(1, 2));
+        await using var cluster = new LocalCluster();
+        var old = await cluster.AddAloneAsync(options => options.Versions = new(1, 1));
+        var a = await cluster.JoinAsync(old, options => options.Versions = new(1, 2));
+        var b = await cluster.JoinAsync(old, options => options.Versions = new(1, 2));
         await a.SeesAsync(b.Id, MemberState.Alive);
         await b.SeesAsync(a.Id, MemberState.Alive);
         Assert.Equal(new ProtocolVersions(1, 2), old.View.Find(a.Id)!.Protocol);
@@ -28,7 +29,7 @@ public sealed class UpgradeTests
         await Awaiting.UntilAsync(() => a.ProtocolVersion == 2 && b.ProtocolVersion == 2);
         await TalkAsync(a, b);
 
-        await using var next = await LiveNodes.StartAsync(a, options => options.Versions = new(2, 2));
+        var next = await cluster.JoinAsync(a, options => options.Versions = new(2, 2));
         await b.SeesAsync(next.Id, MemberState.Alive);
         await TalkAsync(next, b);
         await TalkAsync(b, next);

@@ -47,11 +47,7 @@ public sealed class TableClockTests
             Founding = cluster.Nodes.Any() ? TableFounding.Never : TableFounding.Single,
             VersionFloor = TableVersionFloor.Clock,
         });
-        foreach (var node in cluster.Nodes)
-        {
-            options.Seeds.Add(LocalCluster.Address(node));
-        }
-
+        cluster.AddSeeds(options);
         return await cluster.AddAsync(options, clock, token);
     }
 

@@ -16,7 +16,7 @@ public sealed class TransportChoiceTests
     [MemberData(nameof(Ways.All), MemberType = typeof(Ways))]
     public async Task Nodes_join_and_exchange_messages_over_each_transport(Way way)
     {
-        await using var cluster = new LocalCluster(way);
+        await using var cluster = new LocalCluster(options => way.Apply(options));
         var first = await cluster.AddAsync();
         var second = await cluster.AddAsync(options => options.Tags.Add("second"));
         var third = await cluster.AddAsync();
@@ -49,7 +49,7 @@ public sealed class TransportChoiceTests
     [MemberData(nameof(Ways.All), MemberType = typeof(Ways))]
     public async Task Killed_node_is_detected_and_can_restart(Way way)
     {
-        await using var cluster = new LocalCluster(way);
+        await using var cluster = new LocalCluster(options => way.Apply(options));
         var first = await cluster.AddAsync();
         await cluster.AddAsync();
         var victim = await cluster.AddAsync();

@@ -14,28 +14,28 @@ public sealed class GossipGatewayListProviderTests
     [Fact]
     public async Task Client_does_not_vote_and_sees_gateways_come_and_go()
     {
-        await using var cluster = await ProviderCluster.StartAsync(1);
+        await using var cluster = await Providers.StartAsync(1);
         await using var client = cluster.NewClient(static options => options.Seeds.Insert(0, "127.0.0.1:1"));
         await client.Gateways.InitializeGatewayListProvider();
         Assert.Empty(await client.Gateways.GetGateways());
         Assert.False((await client.Node.GetTableStatusAsync(TestContext.Current.CancellationToken)).IsVoter);
 
         var entry = Entries.New(SiloStatus.Active);
-        Assert.True(await cluster[0].InsertRow(entry, (await cluster[0].ReadAll()).Version.Next()));
+        Assert.True(await cluster.Table(0).InsertRow(entry, (await cluster.Table(0).ReadAll()).Version.Next()));
         Assert.Single(await client.Gateways.GetGateways());
 
-        var read = await cluster[0].ReadAll();
+        var read = await cluster.Table(0).ReadAll();
         entry.Status = SiloStatus.Dead;
-        Assert.True(await cluster[0].UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
+        Assert.True(await cluster.Table(0).UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
         Assert.Empty(await client.Gateways.GetGateways());
     }
 
     [Fact]
     public async Task Last_gateways_are_kept_while_the_table_is_unavailable()
     {
-        await using var cluster = await ProviderCluster.StartAsync(1);
+        await using var cluster = await Providers.StartAsync(1);
         await using var client = cluster.NewClient(static options => options.Table!.OperationTimeout = TimeSpan.FromMilliseconds(200));
-        await cluster[0].InsertRow(Entries.New(SiloStatus.Active), (await cluster[0].ReadAll()).Version.Next());
+        await cluster.Table(0).InsertRow(Entries.New(SiloStatus.Active), (await cluster.Table(0).ReadAll()).Version.Next());
         IList<Uri> known;
         while ((known = await client.Gateways.GetGateways()).Count == 0)
         {
@@ -52,8 +52,8 @@ public sealed class GossipGatewayListProviderTests
     {
         byte[][] known = [];
         await using var dns = new FakeDns((query, _) => [DnsBytes.Reply(query, code: known.Length == 0 ? NoSuchName : 0, answers: DnsBytes.Asked(query).Type == DnsBytes.A ? known : [])]);
-        await using var cluster = await ProviderCluster.StartAsync(1);
-        await cluster[0].InsertRow(Entries.New(SiloStatus.Active), (await cluster[0].ReadAll()).Version.Next());
+        await using var cluster = await Providers.StartAsync(1);
+        await cluster.Table(0).InsertRow(Entries.New(SiloStatus.Active), (await cluster.Table(0).ReadAll()).Version.Next());
         await using var client = cluster.NewClient(options =>
         {
             options.Seeds.Clear();

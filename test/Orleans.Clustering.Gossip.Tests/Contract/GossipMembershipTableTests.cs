@@ -9,19 +9,19 @@ public sealed class GossipMembershipTableTests
     public async Task Writes_continue_while_coordinators_are_killed()
     {
         const int Deaths = 4;
-        await using var cluster = await ProviderCluster.StartKillingAsync(nodes: 2);
+        await using var cluster = await Providers.StartKillingAsync(nodes: 2);
         var entry = Entries.New();
-        Assert.True(await cluster[0].InsertRow(entry, (await cluster[0].ReadAll()).Version.Next()));
+        Assert.True(await cluster.Table(0).InsertRow(entry, (await cluster.Table(0).ReadAll()).Version.Next()));
         var writes = 1;
         while (cluster.Kills < Deaths)
         {
-            var read = await cluster[writes].ReadAll();
+            var read = await cluster.Table(writes).ReadAll();
             Assert.Equal(writes, read.Version.Version);
             entry.ProxyPort = ++writes;
-            Assert.True(await cluster[writes].UpdateRow(entry, Assert.Single(read.Members).Item2, read.Version.Next()));
+            Assert.True(await cluster.Table(writes).UpdateRow(entry, Assert.Single(read.Members).Item2, read.Version.Next()));
         }
 
-        var last = await cluster[0].ReadAll();
+        var last = await cluster.Table(0).ReadAll();
         Assert.Equal((writes, writes), (last.Version.Version, Assert.Single(last.Members).Item1.ProxyPort));
     }
 }

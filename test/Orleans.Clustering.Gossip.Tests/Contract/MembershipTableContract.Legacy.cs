@@ -9,7 +9,7 @@ public partial class MembershipTableContract
     public async Task ReadAll_EmptyTable()
     {
         await using var cluster = await StartAsync();
-        var table = await cluster[0].ReadAll();
+        var table = await cluster.Table(0).ReadAll();
 
         Assert.Empty(table.Members);
         Assert.Equal(0, table.Version.Version);
@@ -20,7 +20,7 @@ public partial class MembershipTableContract
     public async Task ReadRow_Insert_Read()
     {
         await using var cluster = await StartAsync();
-        var table = cluster[0];
+        var table = cluster.Table(0);
         var empty = (await table.ReadAll()).Version;
         var entry = Entries.New();
         Assert.True(await table.InsertRow(entry, empty.Next()));
@@ -41,8 +41,8 @@ public partial class MembershipTableContract
     public async Task ReadAll_Insert_ReadAll()
     {
         await using var cluster = await StartAsync();
-        var entry = await InsertAsync(cluster[0]);
-        var table = await cluster[1].ReadAll();
+        var entry = await InsertAsync(cluster.Table(0));
+        var table = await cluster.Table(1).ReadAll();
         Assert.Equal(Entries.Describe(entry), Entries.Describe(Assert.Single(table.Members).Item1));
         Assert.Equal(1, table.Version.Version);
     }
@@ -52,7 +52,7 @@ public partial class MembershipTableContract
     public async Task UpdateRow_succeeds_only_with_the_next_version_and_current_etags()
     {
         await using var cluster = await StartAsync();
-        var table = cluster[0];
+        var table = cluster.Table(0);
         for (var round = 1; round < 10; round++)
         {
             var entry = Entries.New();
@@ -78,13 +78,13 @@ public partial class MembershipTableContract
         const int Workers = 20;
         await using var cluster = await StartAsync();
         var entry = Entries.New();
-        var start = (await cluster[0].ReadAll()).Version.Next();
-        var inserted = await Task.WhenAll(Enumerable.Range(0, Workers).Select(i => Task.Run(() => cluster[i].InsertRow(entry, start))));
+        var start = (await cluster.Table(0).ReadAll()).Version.Next();
+        var inserted = await Task.WhenAll(Enumerable.Range(0, Workers).Select(i => Task.Run(() => cluster.Table(i).InsertRow(entry, start))));
         Assert.Single(inserted, won => won);
 
-        await Task.WhenAll(Enumerable.Range(1, Workers - 1).Select(i => Task.Run(() => UpdateAsync(cluster[i], entry.SiloAddress, static row => row.ProxyPort++))));
+        await Task.WhenAll(Enumerable.Range(1, Workers - 1).Select(i => Task.Run(() => UpdateAsync(cluster.Table(i), entry.SiloAddress, static row => row.ProxyPort++))));
 
-        var table = await cluster[0].ReadAll();
+        var table = await cluster.Table(0).ReadAll();
         Assert.Equal(Workers, table.Version.Version);
         Assert.Equal(entry.ProxyPort + Workers - 1, Assert.Single(table.Members).Item1.ProxyPort);
     }
@@ -94,19 +94,19 @@ public partial class MembershipTableContract
     public async Task UpdateIAmAlive_changes_only_the_time_and_reaches_other_nodes()
     {
         await using var cluster = await StartAsync();
-        var entry = await InsertAsync(cluster[0]);
-        var before = await cluster[0].ReadAll();
+        var entry = await InsertAsync(cluster.Table(0));
+        var before = await cluster.Table(0).ReadAll();
         var time = Entries.Noon.AddMinutes(5).AddTicks(7);
 
-        await cluster[0].UpdateIAmAlive(new MembershipEntry { SiloAddress = entry.SiloAddress, IAmAliveTime = time });
+        await cluster.Table(0).UpdateIAmAlive(new MembershipEntry { SiloAddress = entry.SiloAddress, IAmAliveTime = time });
 
-        var after = await cluster[0].ReadAll();
+        var after = await cluster.Table(0).ReadAll();
         Assert.Equal(time, after.Members[0].Item1.IAmAliveTime);
         Assert.Equal(DateTimeKind.Utc, after.Members[0].Item1.IAmAliveTime.Kind);
         Assert.Equal(before.Version, after.Version);
         Assert.Equal(before.Members[0].Item2, after.Members[0].Item2);
         Assert.Equal(Entries.Canonical(entry), Entries.Canonical(after.Members[0].Item1));
-        while ((await cluster[1].ReadAll()).Members[0].Item1.IAmAliveTime != time)
+        while ((await cluster.Table(1).ReadAll()).Members[0].Item1.IAmAliveTime != time)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(10), Token); // it comes by gossip; the test's own time-out is the bound
         }
@@ -117,7 +117,7 @@ public partial class MembershipTableContract
     public async Task CleanupDefunctSiloEntries_removes_only_old_dead_silos()
     {
         await using var cluster = await StartAsync();
-        var table = cluster[0];
+        var table = cluster.Table(0);
         var old = Entries.Noon.AddDays(-10);
         foreach (var status in new[] { SiloStatus.Created, SiloStatus.Joining, SiloStatus.Active, SiloStatus.ShuttingDown, SiloStatus.Stopping, SiloStatus.Dead })
         {
@@ -155,7 +155,7 @@ public partial class MembershipTableContract
         entries[3].ProxyPort = 0;
         foreach (var entry in entries)
         {
-            await InsertAsync(cluster[0], entry);
+            await InsertAsync(cluster.Table(0), entry);
         }
 
         var gateways = await client.Gateways.GetGateways();

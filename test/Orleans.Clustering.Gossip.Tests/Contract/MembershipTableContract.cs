@@ -1,3 +1,4 @@
+using Gossip.Tests.Node;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -9,21 +10,21 @@ public partial class MembershipTableContract
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private static Task<ProviderCluster> StartAsync() => ProviderCluster.StartAsync(nodes: 3);
+    private static Task<LocalCluster> StartAsync() => Providers.StartAsync(nodes: 3);
 
     /// <summary>Orleans never does it. The documentation of UpdateRow lists what makes an update fail, and a dead row is not among it.</summary>
     [Fact]
     public async Task Update_with_current_tokens_replaces_a_dead_row()
     {
         await using var cluster = await StartAsync();
-        var entry = await InsertAsync(cluster[0], Entries.New(SiloStatus.Dead));
-        var read = await cluster[1].ReadAll();
+        var entry = await InsertAsync(cluster.Table(0), Entries.New(SiloStatus.Dead));
+        var read = await cluster.Table(1).ReadAll();
         entry.Status = SiloStatus.Active;
 
-        Assert.True(await cluster[1].UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
-        await LosesAsync(cluster[0], () => cluster[1].UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
-        await cluster[0].CleanupDefunctSiloEntries(new DateTimeOffset(Entries.Noon.AddDays(1)));
-        var after = await cluster[0].ReadAll();
+        Assert.True(await cluster.Table(1).UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
+        await LosesAsync(cluster.Table(0), () => cluster.Table(1).UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
+        await cluster.Table(0).CleanupDefunctSiloEntries(new DateTimeOffset(Entries.Noon.AddDays(1)));
+        var after = await cluster.Table(0).ReadAll();
         Assert.Equal(read.Version.Version + 1, after.Version.Version);
         Assert.Equal(Entries.Describe(entry), Entries.Describe(Assert.Single(after.Members).Item1));
     }
@@ -32,7 +33,7 @@ public partial class MembershipTableContract
     public async Task Methods_with_and_without_cancellation_use_one_table()
     {
         await using var cluster = await StartAsync();
-        var table = cluster[0];
+        var table = cluster.Table(0);
         var entry = Entries.New();
         Assert.True(await table.InsertRowAsync(entry, (await table.ReadAllAsync(Token)).Version.Next(), Token));
         entry.Status = SiloStatus.Dead;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip;
+using Gossip.Tests.Node;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -59,7 +60,7 @@ public sealed class InitializationTests
     [Fact]
     public async Task Failed_initialization_names_a_taken_port_and_holds_none()
     {
-        await using var first = await GossipNode.StartAsync(new GossipOptions { BindAddress = "127.0.0.1:0" }, cancellationToken: TestContext.Current.CancellationToken);
+        await using var first = await GossipNode.StartAsync(new GossipOptions { BindAddress = LocalCluster.NewAddress() }, cancellationToken: TestContext.Current.CancellationToken);
         var address = $"{first.View.Local.Address}";
         await using (var handle = ProviderHandle.Silo("alone", options => options.BindAddress = address))
         {
@@ -98,7 +99,7 @@ public sealed class InitializationTests
     [Fact]
     public async Task Synchronous_disposal_of_the_container_frees_the_port()
     {
-        var handle = ProviderHandle.Silo("alone", static options => options.BindAddress = "127.0.0.1:0");
+        var handle = ProviderHandle.Silo("alone", static options => options.BindAddress = LocalCluster.NewAddress());
         await handle.Table.InitializeMembershipTable(true);
         var address = handle.Address;
         handle.Dispose();

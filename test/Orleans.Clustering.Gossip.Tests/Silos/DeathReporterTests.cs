@@ -38,7 +38,7 @@ public sealed class DeathReporterTests
     public async Task Silo_is_reported_no_more_when_gossip_sees_it_alive()
     {
         using var orleans = new Membership(isPaused: true);
-        await using var cluster = await ProviderCluster.StartAsync(2);
+        await using var cluster = await Providers.StartAsync(2);
         var (reporter, other) = (cluster.Handle(0), cluster.Handle(1).Node);
         var view = await reporter.Node.WaitForMembersAsync(2, Token);
 
@@ -64,13 +64,13 @@ public sealed class DeathReporterTests
         var name = $"test-{Guid.NewGuid()}";
         var voter = ProviderHandle.Silo(name, static options =>
         {
-            ProviderCluster.Configure(options, []);
+            Providers.Configure(options, []);
             options.Table!.Founding = TableFounding.Single;
         });
         await voter.Table.InitializeMembershipTable(true);
         await using var reporter = ProviderHandle.Silo(name, options =>
         {
-            ProviderCluster.Configure(options, [voter.Address]);
+            Providers.Configure(options, [voter.Address]);
             options.Table!.Votes = false;
             (options.ReportDeaths, options.ReportDeathsAfter) = (true, TimeSpan.Zero);
         });
@@ -90,7 +90,7 @@ public sealed class DeathReporterTests
     public async Task Silo_is_declared_dead_with_the_vote_of_a_second_silo()
     {
         using var orleans = new Membership(isPaused: false, others: 2);
-        await using var cluster = await ProviderCluster.StartAsync(1);
+        await using var cluster = await Providers.StartAsync(1);
         await using var first = Voter();
         await using var second = Voter();
         await orleans.JoinAsync(first.Table);
@@ -104,13 +104,13 @@ public sealed class DeathReporterTests
         Assert.True(orleans.Killed.IsCompleted);
 
         ProviderHandle Voter() => ProviderHandle.Silo(
-            cluster.Name, options => ProviderCluster.Configure(options, [cluster.Handle(0).Address]), services: static services => new StandInHost().AddTo(services, Entries.New().SiloAddress));
+            cluster.Name, options => Providers.Configure(options, [cluster.Handle(0).Address]), services: static services => new StandInHost().AddTo(services, Entries.New().SiloAddress));
     }
 
     /// <summary>Has a silo report the death of another one. Returns the time until the awaited end.</summary>
     private static async Task<TimeSpan> ReportAsync(Membership orleans, bool reportDeaths, TimeSpan after, Func<Task, Task> end)
     {
-        await using var cluster = await ProviderCluster.StartAsync(1);
+        await using var cluster = await Providers.StartAsync(1);
         await using var reporter = ProviderHandle.Silo(cluster.Name, Configure);
         var victim = ProviderHandle.Silo(cluster.Name, Configure, services: services => new StandInHost().AddTo(services, orleans.Silo));
         await reporter.Table.InitializeMembershipTable(true);
@@ -128,7 +128,7 @@ public sealed class DeathReporterTests
 
         void Configure(GossipClusteringOptions options)
         {
-            ProviderCluster.Configure(options, [cluster.Handle(0).Address]);
+            Providers.Configure(options, [cluster.Handle(0).Address]);
             (options.ReportDeaths, options.ReportDeathsAfter) = (reportDeaths, after);
         }
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Tests.Messaging;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
@@ -17,7 +18,7 @@ public sealed class MajorityWatchTests
     [Fact]
     public async Task Silo_without_a_majority_ends_only_if_the_option_is_set()
     {
-        await using var cluster = await ProviderCluster.StartAsync(1);
+        await using var cluster = await Providers.StartAsync(1);
         var (ended, unset) = (new Errors(), new Errors());
         await using var silo = await StartAsync(cluster, ended, Limit);
         await using var other = await StartAsync(cluster, unset, null);
@@ -50,8 +51,8 @@ public sealed class MajorityWatchTests
     [Fact]
     public async Task Silo_that_reaches_two_of_three_voters_stays()
     {
-        await using var whole = await ProviderCluster.StartAsync(3);
-        await using var single = await ProviderCluster.StartAsync(1);
+        await using var whole = await Providers.StartAsync(3);
+        await using var single = await Providers.StartAsync(1);
         var (spared, ended) = (new Errors(), new Errors());
         await using var silo = await StartAsync(whole, spared, Limit);
         await using var other = await StartAsync(single, ended, Limit);
@@ -79,13 +80,13 @@ public sealed class MajorityWatchTests
             new GossipClusteringOptions { ReportDeaths = reportDeaths },
             new ClusterMembershipOptions { ProbeTimeout = TimeSpan.FromSeconds(probeTimeout), NumMissedProbesLimit = missedProbes }));
 
-    private static async Task<ProviderHandle> StartAsync(ProviderCluster cluster, IFatalErrorHandler errors, TimeSpan? limit)
+    private static async Task<ProviderHandle> StartAsync(LocalCluster cluster, IFatalErrorHandler errors, TimeSpan? limit)
     {
         var silo = ProviderHandle.Silo(
             cluster.Name,
             options =>
             {
-                ProviderCluster.Configure(options, [cluster.Handle(0).Address]);
+                Providers.Configure(options, [cluster.Handle(0).Address]);
                 options.Table!.Votes = false;
                 options.StopWithoutMajorityAfter = limit;
             },

@@ -35,9 +35,9 @@ public sealed class ApplicationRowTests
     [Fact]
     public async Task Orleans_neither_sees_nor_removes_application_rows()
     {
-        await using var cluster = await ProviderCluster.StartAsync(1);
+        await using var cluster = await Providers.StartAsync(1);
         await using var client = cluster.NewClient();
-        var (orleans, table) = (cluster[0], cluster.Handle(0).Node.Table);
+        var (orleans, table) = (cluster.Table(0), cluster.Handle(0).Node.Table);
         await InsertRowsAsync(table);
         var active = Entries.New(SiloStatus.Active);
         active.SiloAddress = SiloAddress.New(IPAddress.IPv6Loopback, 11111, 1);
@@ -59,13 +59,13 @@ public sealed class ApplicationRowTests
     [Fact]
     public async Task Silo_row_of_a_later_format_is_an_error_and_not_overlooked()
     {
-        await using var cluster = await ProviderCluster.StartAsync(1);
+        await using var cluster = await Providers.StartAsync(1);
         var entry = Entries.New();
         var row = SiloRow.Write(entry);
         row[0]++;
         await InsertAsync(cluster.Handle(0).Node.Table, SiloRow.KeyOf(entry.SiloAddress), row);
 
-        var error = await Assert.ThrowsAsync<InvalidDataException>(cluster[0].ReadAll);
+        var error = await Assert.ThrowsAsync<InvalidDataException>(cluster.Table(0).ReadAll);
 
         Assert.Contains("Upgrade all silos", error.Message, StringComparison.Ordinal);
     }

@@ -73,12 +73,7 @@ public sealed class DnsmasqTests
         public static async Task<Dnsmasq> StartAsync(string[] records)
         {
             Skipping.Unless(OperatingSystem.IsLinux(), "dnsmasq is looked for on Linux only.");
-            int port;
-            await using (var free = new FakeDns((_, _) => []))
-            {
-                port = free.Endpoint.Port;
-            }
-
+            var port = global::Samples.FreePorts.Find(1)[0];
             var start = new ProcessStartInfo("dnsmasq") { RedirectStandardError = true, RedirectStandardOutput = true };
             string[] arguments =
             [

@@ -21,7 +21,8 @@ public sealed class LeaveGenerationTests
     [InlineData(true)]
     public async Task Newer_generation_does_not_delay_a_leave(bool stops)
     {
-        await using var node = await LiveNodes.StartAsync();
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync();
         await using var witness = LoopbackNode.Start();
         var life = node.Instance;
         var to = NodeEndpoint.From(node.View.Local.Address);

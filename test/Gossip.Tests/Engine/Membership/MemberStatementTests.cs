@@ -33,8 +33,9 @@ public sealed class MemberStatementTests
     [Fact]
     public async Task Node_survives_a_suspicion_at_the_last_incarnation()
     {
-        await using var other = await LiveNodes.StartAsync();
-        await using var node = await LiveNodes.StartAsync(other);
+        await using var cluster = new LocalCluster();
+        var other = await cluster.AddAloneAsync();
+        var node = await cluster.JoinAsync(other);
         await using var forger = LoopbackNode.Start();
         var before = node.Instance;
         var forged = new MemberStatement

@@ -96,8 +96,9 @@ public sealed class DatagramInboxTests
     [Fact]
     public async Task Inline_handler_that_hangs_does_not_stop_the_reading_of_datagrams()
     {
-        await using var sender = await LiveNodes.StartAsync();
-        await using var receiver = await LiveNodes.StartAsync(sender);
+        await using var cluster = new LocalCluster();
+        var sender = await cluster.AddAloneAsync();
+        var receiver = await cluster.JoinAsync(sender);
         TaskCompletionSource hangs = new(TaskCreationOptions.RunContinuationsAsynchronously), arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using var released = new ManualResetEventSlim();
         using var first = receiver.Messages.HandleInline(Inline, (_, _) =>

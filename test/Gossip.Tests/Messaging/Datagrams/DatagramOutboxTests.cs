@@ -18,8 +18,9 @@ public sealed class DatagramOutboxTests
     public async Task Bursts_of_several_threads_arrive_whole_over_real_sockets(bool isEncrypted)
     {
         const int Threads = 3, Bursts = 20, Burst = 16;
-        await using var sender = await LiveNodes.StartAsync(Configure);
-        await using var receiver = await LiveNodes.StartAsync(sender, Configure);
+        await using var cluster = new LocalCluster();
+        var sender = await cluster.AddAloneAsync(Configure);
+        var receiver = await cluster.JoinAsync(sender, Configure);
         using var arrived = new SemaphoreSlim(0);
         var damaged = 0;
         using var handler = receiver.Messages.HandleInline(Type, (bytes, _) =>
@@ -60,8 +61,9 @@ public sealed class DatagramOutboxTests
     [Fact]
     public async Task Message_reaches_a_node_that_left_and_joined_again()
     {
-        await using var sender = await LiveNodes.StartAsync();
-        await using var receiver = await LiveNodes.StartAsync(sender);
+        await using var cluster = new LocalCluster();
+        var sender = await cluster.AddAloneAsync();
+        var receiver = await cluster.JoinAsync(sender);
         using var arrived = new SemaphoreSlim(0);
         using var handler = receiver.Messages.HandleInline(Type, (_, _) => arrived.Release());
         await SendAndAwaitAsync();

@@ -21,8 +21,9 @@ public sealed class BestEffortSenderTests
     [Fact]
     public async Task Best_effort_message_reaches_members_with_and_without_udp()
     {
-        await using var both = await LiveNodes.StartAsync();
-        await using var tcpOnly = await LiveNodes.StartAsync(both, options => options.TcpOnly = true);
+        await using var cluster = new LocalCluster();
+        var both = await cluster.AddAloneAsync();
+        var tcpOnly = await cluster.JoinAsync(both, options => options.TcpOnly = true);
         Assert.True(both.View.Find(tcpOnly.Id)!.TcpOnly);
 
         await AssertArrivesAsync(both, tcpOnly);
@@ -32,7 +33,8 @@ public sealed class BestEffortSenderTests
     [Fact]
     public async Task Unsendable_datagram_is_reported_as_unreachable()
     {
-        await using var node = await LiveNodes.StartAsync(); // its socket is of IPv4
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync(); // its socket is of IPv4
         var unreachable = new MemberStatement
         {
             Subject = new NodeInstance(NodeId.Parse("000102030405060708090a0b0c0d0e0f"), 1),

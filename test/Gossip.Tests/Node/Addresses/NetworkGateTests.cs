@@ -17,8 +17,9 @@ public sealed class NetworkGateTests
     [InlineData(true)]
     public async Task Nodes_within_the_networks_form_a_cluster(bool tcpOnly)
     {
-        await using var a = await LiveNodes.StartAsync(options => Allow(options, "127.0.0.0/8"));
-        await using var b = await LiveNodes.StartAsync(a, options => Allow(options, "::/0"));
+        await using var cluster = new LocalCluster();
+        var a = await cluster.AddAloneAsync(options => Allow(options, "127.0.0.0/8"));
+        var b = await cluster.JoinAsync(a, options => Allow(options, "::/0"));
 
         Assert.Equal(0, a.Gate.Refused + b.Gate.Refused);
 
@@ -34,8 +35,8 @@ public sealed class NetworkGateTests
     public async Task Packets_from_other_networks_are_dropped_counted_and_logged_once()
     {
         var logs = new LogLines();
-        var options = LiveNodes.Options(options => options.AllowedNetworks.Add(Elsewhere));
-        await using var node = await GossipNode.StartAsync(options, logs, cancellationToken: Cancellation);
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync(options => options.AllowedNetworks.Add(Elsewhere), logs);
         using var stranger = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         for (var i = 0; i < 20; i++)
         {

@@ -12,8 +12,9 @@ public sealed class ApplicationVersionTests
     [Fact]
     public async Task Version_check_that_throws_refuses_the_newcomer()
     {
-        await using var acceptor = await LiveNodes.StartAsync(options => options.AcceptApplicationVersion = _ => throw new NotSupportedException());
-        await using var newcomer = await LiveNodes.StartAsync();
+        await using var cluster = new LocalCluster();
+        var acceptor = await cluster.AddAloneAsync(options => options.AcceptApplicationVersion = _ => throw new NotSupportedException());
+        var newcomer = await cluster.AddAloneAsync();
         for (var i = 0; i < Attempts; i++)
         {
             Assert.Equal(JoinFailure.VersionMismatch, Assert.Single(await newcomer.JoinAsync([acceptor.Address()], Cancellation)).Failure);
@@ -28,8 +29,9 @@ public sealed class ApplicationVersionTests
     public async Task Newcomer_refuses_to_join_a_host_of_an_unwanted_version()
     {
         const string unloved = "1.0";
-        await using var acceptor = await LiveNodes.StartAsync(options => options.ApplicationVersion = unloved);
-        await using var newcomer = await LiveNodes.StartAsync(options => options.AcceptApplicationVersion = version => version != unloved);
+        await using var cluster = new LocalCluster();
+        var acceptor = await cluster.AddAloneAsync(options => options.ApplicationVersion = unloved);
+        var newcomer = await cluster.AddAloneAsync(options => options.AcceptApplicationVersion = version => version != unloved);
 
         Assert.Equal(JoinFailure.VersionMismatch, Assert.Single(await newcomer.JoinAsync([acceptor.Address()], Cancellation)).Failure);
     }

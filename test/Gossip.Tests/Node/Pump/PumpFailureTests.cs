@@ -16,7 +16,8 @@ public sealed class PumpFailureTests
         silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         silent.Listen();
         var clock = new BreakableClock();
-        var node = await GossipNode.StartAsync(LiveNodes.Options(options => options.Profile = GossipProfile.Wan), timeProvider: clock, cancellationToken: Cancellation);
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAsync(cluster.Options(options => options.Profile = GossipProfile.Wan), clock, Cancellation);
         var address = node.View.Local.Address;
         var join = node.JoinAsync([silent.LocalEndPoint!.ToString()!], Cancellation);
         using var connection = await silent.AcceptAsync(Cancellation);
@@ -42,7 +43,7 @@ public sealed class PumpFailureTests
         await Assert.ThrowsAsync<GossipStateException>(() => node.AddTagAsync("later", Cancellation));
 
         // The port can be taken again, by TCP and UDP.
-        await using var successor = await LiveNodes.StartAsync(options => options.BindAddress = address.ToString());
+        var successor = await cluster.AddAloneAsync(options => options.BindAddress = address.ToString());
         Assert.Equal(address, successor.View.Local.Address);
     }
 

@@ -16,18 +16,18 @@ public sealed class DurableVotersTests
     public async Task Two_nodes_write_after_a_cut_link_and_the_death_of_the_coordinator()
     {
         await using var links = new CuttableLinks();
-        await using var nodes = new CoordinationNodes(isDurable: true);
+        await using var nodes = new LocalCluster { StopsAtOnce = true };
         for (var i = 0; i < CoordinationNodes.Voters; i++)
         {
             var (relay, table) = (links.Add(), new TableOptions { InitialNodes = CoordinationNodes.Voters, DataDirectory = nodes.DirectoryOf(i) });
-            var node = await nodes.Cluster.AddAsync(options =>
+            var node = await nodes.AddAsync(options =>
                 (options.Table, options.TcpOnly, options.Profile, options.AdvertiseAddress, options.SilenceTimeout) = (table, true, GossipProfile.Lan, relay.Address, null));
             relay.ForwardTo(node.Id, node.Runtime.Transport.LocalEndpoint.ToIPEndPoint());
         }
 
         await WriteAsync(nodes[0]);
         var coordinator = await nodes.CoordinatorAsync();
-        var others = nodes.Cluster.Nodes.Where(node => node != coordinator).ToList();
+        var others = nodes.Nodes.Where(node => node != coordinator).ToList();
         await Awaiting.UntilAsync(async () => await coordinator.GetTableStatusAsync(Token) is { Diagnosis: "", Coordination: { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters } });
 
         // The cut lasts until the coordinator has given up on the voter, and for several checks of the voters after that.
@@ -43,7 +43,7 @@ public sealed class DurableVotersTests
 
         var status = await coordinator.GetTableStatusAsync(Token);
         Assert.Equal((CoordinationNodes.Voters, CoordinationNodes.Voters), (status.Acceptors.Length, status.Coordination!.Acceptors.Length));
-        await nodes.Cluster.KillAsync(coordinator);
+        await nodes.KillAsync(coordinator);
 
         foreach (var node in others)
         {
@@ -55,7 +55,7 @@ public sealed class DurableVotersTests
     [Fact]
     public async Task Second_of_two_nodes_recovers_both_registers_from_its_disk_after_a_restart()
     {
-        await using var nodes = new CoordinationNodes(isDurable: true);
+        await using var nodes = new LocalCluster { StopsAtOnce = true };
         var voter = await StartAsync(nodes, 0, TableFounding.Single);
         var second = await StartAsync(nodes, 1, TableFounding.Never);
         await WriteAsync(voter);
@@ -63,8 +63,8 @@ public sealed class DurableVotersTests
         await WriteAsync(voter);
         await AwaitCopyAsync(voter.Runtime.Table!.Agreement, second.Runtime.Table!.Agreement);
         await AwaitCopyAsync(voter.Runtime.Coordination!.Host!.Agreement, second.Runtime.Coordination!.Host!.Agreement);
-        await nodes.Cluster.KillAsync(voter);
-        await nodes.Cluster.KillAsync(second);
+        await nodes.KillAsync(voter);
+        await nodes.KillAsync(second);
 
         second = await StartAsync(nodes, 1, TableFounding.Never);
         await second.CoordinationRecovery.RecoverAsync(Token).InTime();
@@ -74,7 +74,7 @@ public sealed class DurableVotersTests
         Assert.Equal(3, (await second.Table.ReadAllAsync(Token)).Rows.Length);
     }
 
-    private static Task<GossipNode> StartAsync(CoordinationNodes nodes, int index, TableFounding founding) => nodes.Cluster.AddAsync(options =>
+    private static Task<GossipNode> StartAsync(LocalCluster nodes, int index, TableFounding founding) => nodes.AddAsync(options =>
         (options.Profile, options.Table) = (GossipProfile.Lan, new TableOptions { Founding = founding, DataDirectory = nodes.DirectoryOf(index) }));
 
     /// <summary>Waits until the second node has the voter's value, and its disk has finished the write.</summary>

@@ -43,7 +43,7 @@ public sealed class FailedFlushTests
     {
         await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
         var spare = new TableOptions { Founding = TableFounding.Never, DataDirectory = nodes.DirectoryOf(CoordinationNodes.Voters) };
-        var writer = await nodes.Cluster.AddAsync(options => options.Table = spare);
+        var writer = await nodes.AddAsync(options => options.Table = spare);
         var (failing, identity) = (nodes[2], Path.Combine(nodes.DirectoryOf(2), "identity"));
         await HealthAsync(health => health.Status == HealthStatus.Healthy);
 

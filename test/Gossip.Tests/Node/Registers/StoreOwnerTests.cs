@@ -49,17 +49,16 @@ public sealed class StoreOwnerTests : IDisposable
     [Fact]
     public async Task New_directory_at_a_used_address_gets_a_new_id_if_seeds_are_names()
     {
-        var port = 0;
+        var address = LocalCluster.NewAddress();
         List<NodeId> ids = [];
         foreach (var name in new[] { "a", "b" })
         {
             await using var node = await StartAsync(options =>
             {
-                options.BindAddress = $"127.0.0.1:{port}";
+                options.BindAddress = address;
                 options.Seeds.Add("nobody.invalid");
                 options.Table!.DataDirectory = Path.Combine(_directory, name);
             });
-            port = node.View.Local.Address.Port;
             ids.Add(node.Id);
         }
 

@@ -81,9 +81,9 @@ public sealed class TableHealthTests
         var survivor = nodes[0];
         await Awaiting.UntilAsync(async () => (await survivor.GetCoordinationStatusAsync(Token)) is { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters });
         await Awaiting.UntilAsync(async () => (await CheckAsync(survivor)).Status == HealthStatus.Healthy);
-        foreach (var node in nodes.Cluster.Nodes.Skip(1).ToArray())
+        foreach (var node in nodes.Nodes.Skip(1).ToArray())
         {
-            await nodes.Cluster.KillAsync(node);
+            await nodes.KillAsync(node);
         }
 
         await Awaiting.UntilAsync(async () => !(await survivor.GetTableStatusAsync(Token)).HasQuorum && !(await survivor.GetCoordinationStatusAsync(Token))!.HasQuorum);

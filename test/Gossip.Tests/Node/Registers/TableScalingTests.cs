@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -10,21 +9,12 @@ namespace Gossip.Tests.Node.Registers;
 public sealed class TableScalingTests : IAsyncDisposable
 {
     private const int First = 3;
-    private readonly string _name = "scaled-" + Guid.NewGuid().ToString("N");
+    private readonly LocalCluster _cluster = new() { StopsAtOnce = true };
     private readonly SortedDictionary<int, GossipNode> _nodes = [];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private string Folder => Path.Combine(Path.GetTempPath(), _name);
-
-    public async ValueTask DisposeAsync()
-    {
-        await Task.WhenAll(_nodes.Values.Select(node => node.StopAsync(new CancellationToken(canceled: true))));
-        if (Directory.Exists(Folder))
-        {
-            Directory.Delete(Folder, recursive: true);
-        }
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(true)]
@@ -76,15 +66,10 @@ public sealed class TableScalingTests : IAsyncDisposable
     {
         foreach (var node in nodes.Except(_nodes.Keys.ToList()))
         {
-            var id = NodeId.Derive(_name, node.ToString(CultureInfo.InvariantCulture)).ToString();
-            var options = new GossipOptions { ClusterName = _name, BindAddress = LocalCluster.AnyPort, Profile = GossipProfile.Local, NodeId = id };
-            options.Table = new TableOptions { InitialNodes = founders, DataDirectory = isDurable ? Path.Combine(Folder, id) : null };
-            foreach (var other in _nodes.Values)
-            {
-                options.Seeds.Add(LocalCluster.Address(other));
-            }
-
-            _nodes.Add(node, await GossipNode.StartAsync(options, logs, cancellationToken: Token));
+            var options = _cluster.Options(_cluster.AddSeeds);
+            options.NodeId = $"node-{node}";
+            options.Table = new TableOptions { InitialNodes = founders, DataDirectory = isDurable ? _cluster.DirectoryOf(node) : null };
+            _nodes.Add(node, await _cluster.AddAsync(options, logs));
         }
     }
 

@@ -13,7 +13,8 @@ public sealed class ViewFeedTests
     [Fact]
     public async Task View_shows_an_update_when_its_task_completes()
     {
-        await using var node = await LiveNodes.StartAsync();
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAloneAsync();
         for (var i = 0; i < Updates; i++)
         {
             await node.SetMetadataAsync("count", i, Cancellation);
@@ -24,9 +25,10 @@ public sealed class ViewFeedTests
     [Fact]
     public async Task View_shows_a_started_node_alive_with_its_tags()
     {
+        await using var cluster = new LocalCluster();
         for (var i = 0; i < Starts; i++)
         {
-            await using var node = await LiveNodes.StartAsync(options => options.Tags.Add("tag"));
+            var node = await cluster.AddAloneAsync(options => options.Tags.Add("tag"));
             Assert.Equal(MemberState.Alive, node.View.Local.State);
             Assert.True(node.View.Local.HasTag("tag"));
         }
