@@ -33,7 +33,7 @@ internal sealed class Greeter : BackgroundService
             if (change.Kind is ClusterChangeKind.Added or ClusterChangeKind.Restarted && !member.IsLocal && member.IsPresent)
             {
                 var greeting = new Greeting($"Hello {member.Id.Prefix}!");
-                var sent = await _node.Messages.SendAsync(Target.Node(member.Id), greeting, cancellationToken: stoppingToken);
+                var sent = await _node.Messages.SendAsync(Target.Node(member.Id), greeting, stoppingToken);
                 Say($"greeted {member.Id.Prefix}: {sent.Targets[0].Outcome}");
             }
         }

@@ -29,7 +29,7 @@ await using var eve = await StartAsync(clusterName, seed);
 
 // Every node reads what any node wrote.
 var first = await ann.Store.SetAsync("color", "blue");
-checklist.Check("one store", (await bob.Store.GetAsync("color"))?.ReadText() == "blue", "bob reads what ann wrote");
+checklist.Check("one store", await bob.Store.GetAsync<string>("color") == "blue", "bob reads what ann wrote");
 
 // With IfVersion, a node writes only if the entry still has the version that the node read.
 var bobs = await bob.Store.SetAsync("color", "green", new() { IfVersion = first!.Version });

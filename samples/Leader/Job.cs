@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 namespace Leader;
 
 /// <summary>The application's background work. It runs only while this process is the leader.</summary>
-internal sealed class Job(GossipLock leadership, GossipStore store, HostName name) : BackgroundService
+internal sealed class Job(GossipLock leadership, IGossipStore store, HostName name) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -18,7 +18,7 @@ internal sealed partial record NodeReport
             $"{view.Local.Id}",
             $"{view.Local.Address}",
             [.. view.Members.Select(static member => new MemberReport(NameOf(member.Metadata), $"{member.Id}", $"{member.Address}", $"{member.State}", [.. member.Tags]))],
-            new TableReport($"{table.Incarnation}", table.KnownVersion, table.IsCoordinator, table.IsVoter, table.Acceptors.Length, table.Diagnosis),
+            new TableReport($"{table.Incarnation}", table.KnownVersion, table.IsCoordinator, table.IsVoter, table.Voters.Length, table.Diagnosis),
             inbox.Received,
             deaths.All,
             process.WorkingSet64,

@@ -7,7 +7,6 @@ using System.Collections.Concurrent;
 using Gossip;
 using Samples;
 
-const int Note = MessageTypeNumber.FirstUser;
 const int Jobs = 30;
 
 var checklist = new Checklist();
@@ -49,7 +48,7 @@ foreach (var (name, node) in new[] { ("ann", ann), ("bob", bob), ("eve", eve) })
 
 for (var job = 0; job < Jobs; job++)
 {
-    await ann.Topics.PublishAsync("jobs.print", Note, MessagePayload.FromText($"{job}"));
+    await ann.Topics.PublishAsync("jobs.print", $"{job}");
 }
 
 var shares = done.Values.SelectMany(static workers => workers).CountBy(static worker => worker).OrderBy(static share => share.Key, StringComparer.Ordinal).ToArray();
@@ -89,7 +88,7 @@ ValueTask Hear(string name, MessageContext message)
     return default;
 }
 
-static async Task<PublishResult> PublishAsync(GossipNode node, string topic) => await node.Topics.PublishAsync(topic, Note, MessagePayload.Empty);
+static async Task<PublishResult> PublishAsync(GossipNode node, string topic) => await node.Topics.PublishAsync(topic, "tea");
 
 static async Task<GossipNode> StartAsync(string? seed = null, string bind = "127.0.0.1:0")
 {

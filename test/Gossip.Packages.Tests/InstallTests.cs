@@ -121,6 +121,21 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("The price is 7.", await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "cluster.dll")), StringComparison.Ordinal);
     }
 
+    /// <summary>A script is compiled for native AOT, which turns the reflection of JSON off.</summary>
+    [Fact]
+    public async Task Package_in_a_script_registers_a_type_or_names_the_missing_line()
+    {
+        await workshop.WithPackagesAsync();
+        var folder = workshop.NewFolder();
+        var program = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Programs", "Script", "Program.cs"), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(folder, "app.cs"), $"#:package Orleans.Gossip@{Build.Version}\n{program}", TestContext.Current.CancellationToken);
+        await workshop.SdkAsync(folder, "build", "app.cs", "--output", "out");
+        var output = await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "app.dll"));
+
+        Assert.Contains("received hello and stored 43", output, StringComparison.Ordinal);
+        Assert.Contains("add the line '#:property PublishAot=false'", output, StringComparison.Ordinal);
+    }
+
     /// <summary>The clone has what is committed.</summary>
     [Fact]
     public async Task Project_reference_to_a_clone_sends_by_tag()

@@ -63,7 +63,7 @@ internal static class TableAgent
 internal readonly record struct TableAgentStatus(bool HasSeat, bool IsInCharge, int Serving)
 {
     public TableAgentStatus(TableStatus status)
-        : this(status.IsVoter, status.IsCoordinator, status.Acceptors.Count(acceptor => acceptor.State == TableAcceptorState.Serving))
+        : this(status.IsVoter, status.IsCoordinator, status.Voters.Count(voter => voter.State == TableVoterState.Serving))
     {
     }
 

@@ -41,7 +41,7 @@ internal sealed class SiloDesk(GossipNode node, ILocalSiloDetails silo, ICluster
             membership.CurrentSnapshot.Members.Values.ToDictionary(static member => member.SiloAddress.ToParsableString(), static member => member.Status.ToString()),
             status.IsCoordinator,
             status.IsVoter,
-            status.Acceptors.Length,
+            status.Voters.Length,
             status.Diagnosis);
     }
 

@@ -50,7 +50,7 @@ internal sealed class NodeCommands(GossipNode node)
     private static Status Describe(TableStatus status) => new(
         status.IsFounded ? $"{status.Incarnation:N}" : "",
         status.Epoch,
-        [.. status.Acceptors.Select(acceptor => new Seat(acceptor.Address?.ToString() ?? "?", acceptor.IsDurable, acceptor.State))],
+        [.. status.Voters.Select(voter => new Seat(voter.Address?.ToString() ?? "?", voter.IsDurable, voter.State))],
         status.HasQuorum,
         status.IsVoter,
         status.IsCoordinator,

@@ -18,7 +18,7 @@ internal static class Verb
 }
 
 /// <summary>A voter (a member that stores the table), as a node sees it.</summary>
-internal sealed record Seat(string Address, bool? IsDurable, TableAcceptorState State);
+internal sealed record Seat(string Address, bool? IsDurable, TableVoterState State);
 
 /// <summary>What a node knows about the table.</summary>
 internal sealed record Status(string Incarnation, long Epoch, Seat[] Seats, bool HasQuorum, bool IsVoter, bool IsCoordinator, int? Version, string Diagnosis);

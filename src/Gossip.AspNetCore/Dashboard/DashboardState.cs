@@ -46,7 +46,7 @@ internal sealed record DashboardTable(bool HasQuorum, long? Version, string Diag
 {
     public static DashboardTable Of(TableStatus status) => new(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
-        [.. status.Acceptors.Select(voter =>
+        [.. status.Voters.Select(voter =>
             new DashboardVoter(
                 DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
 }

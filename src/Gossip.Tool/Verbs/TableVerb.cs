@@ -55,7 +55,7 @@ internal static class TableVerb
                 ?? throw (problem is null ? CoordinationNotUsedError() : new ToolException(ExitCode.Unavailable, problem));
             call.Output.Line(status, $"{(status.HasQuorum ? "A majority is available." : "There is no majority.")} {status.Diagnosis}".TrimEnd());
             call.Output.TableIfText(
-                status.Acceptors,
+                status.Voters,
                 new("VOTER", static voter => voter.Node.DisplayName),
                 new("ADDRESS", static voter => voter.Address?.ToString()),
                 new("STATE", static voter => voter.State.ToString()),
@@ -97,7 +97,7 @@ internal static class TableVerb
             await node.Table.ReadAllAsync(call.Token);
             await node.Locks.ListAsync(cancellationToken: call.Token); // discovers the voters of the locks and the store, if they exist
             var status = await node.GetTableStatusAsync(call.Token);
-            var voters = status.Acceptors.Concat(status.Coordination?.Acceptors ?? []).Select(static seat => seat.Node).Distinct().ToList();
+            var voters = status.Voters.Concat(status.Coordination?.Voters ?? []).Select(static seat => seat.Node).Distinct().ToList();
             var text = call.Get(voter);
             var matches = NodeId.TryParse(text, null, out _) || node.View.FindByName(text) is not { } named
                 ? voters.FindAll(id => MemberHelpers.StartsWith(id, text))

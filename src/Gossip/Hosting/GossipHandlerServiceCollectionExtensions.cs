@@ -9,8 +9,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class GossipHandlerServiceCollectionExtensions
 {
     /// <summary>
-    /// Registers a service as the handler of a message type. Each message is handled in its own service scope. The service is scoped, unless it is already
-    /// registered with another lifetime.
+    /// Registers a service as the handler of a message type, through <see cref="IGossipMessaging.Handle{T}"/>. Each message is handled in its own service
+    /// scope. The service is scoped, unless it is already registered with another lifetime.
     /// </summary>
     /// <typeparam name="TMessage">The message type. It must be registered with <see cref="GossipOptions.MessageTypes"/> before the node is created.</typeparam>
     /// <typeparam name="THandler">The service.</typeparam>

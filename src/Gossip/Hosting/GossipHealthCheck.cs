@@ -46,8 +46,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
         {
             var table = await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
             data["tableEpoch"] = table.Epoch;
-            data["tableAcceptors"] = table.Acceptors.Length;
-            data["tableAcceptorsServing"] = table.Acceptors.Count(acceptor => acceptor.State == TableAcceptorState.Serving);
+            data["tableVoters"] = data["tableAcceptors"] = table.Voters.Length; // monitors may read the released names
+            data["tableVotersServing"] = data["tableAcceptorsServing"] = table.Voters.Length - table.MissingVoters;
             data["tableSeat"] = table.IsVoter;
             var tableResult = await CheckQuorumAsync("The table", table).ConfigureAwait(false);
             var lockStoreResult = table.Coordination is { } locks ? await CheckQuorumAsync("The lock store", locks).ConfigureAwait(false) : null;

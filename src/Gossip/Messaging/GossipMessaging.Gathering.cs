@@ -28,16 +28,8 @@ public sealed partial class GossipMessaging
     }
 
     /// <summary>Sends a request with a type number to all members of a target. See <see cref="RequestEachAsync{TRequest, TReply}"/>.</summary>
-    /// <param name="target">The recipients. The node never sends a request to itself.</param>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="payload">The content of the request.</param>
-    /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels the requests that are not answered yet.</param>
-    /// <returns>The replies and errors, in the order in which they arrive.</returns>
+    /// <inheritdoc cref="IGossipMessaging.RequestEachAsync"/>
     /// <exception cref="MessageTypeException">The type number is out of range.</exception>
-    /// <exception cref="GossipStoppedException">The node is stopping. Thrown when the enumeration begins.</exception>
-    /// <exception cref="GossipStateException">The node has not started, or has left the cluster. Thrown when the enumeration begins.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour. Thrown during the enumeration.</exception>
     public IAsyncEnumerable<GatheredReply<MessagePayload>> RequestEachAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {

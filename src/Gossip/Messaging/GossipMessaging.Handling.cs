@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Messaging;
 
 namespace Gossip;
@@ -22,7 +23,7 @@ public sealed partial class GossipMessaging
 
     /// <summary>
     /// Registers a handler for many small messages. The handler normally runs on the thread that reads from the network. It gets the reliable messages of each
-    /// sender one at a time, in the order in which they were sent.
+    /// sender one at a time, in the order in which they were sent. Use <see cref="Handle{T}"/> unless you have measured that it is too slow.
     /// </summary>
     /// <typeparam name="T">The type of the messages. It must be registered. A struct without reference-type fields needs no allocation per message.</typeparam>
     /// <param name="handler">
@@ -36,6 +37,7 @@ public sealed partial class GossipMessaging
     /// for example if they are compressed or middleware is registered. They keep their order, apart from the two exceptions in <see cref="MessageOrdering"/>.
     /// </remarks>
     /// <exception cref="MessageTypeException">The type is not registered, or already has a message handler.</exception>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public IDisposable HandleInline<T>(Action<T, NodeInstance> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -58,6 +60,7 @@ public sealed partial class GossipMessaging
     /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
     /// <remarks><inheritdoc cref="HandleInline{T}(Action{T, NodeInstance})" path="/remarks/node()"/></remarks>
     /// <exception cref="MessageTypeException">The type number is out of range, or already has a message handler.</exception>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public IDisposable HandleInline(int type, Action<ReadOnlySpan<byte>, NodeInstance> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);

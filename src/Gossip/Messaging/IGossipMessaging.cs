@@ -21,14 +21,8 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
     ValueTask<SendResult> SendAsync<T>(Target target, T message, SendOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a payload with a type number.</summary>
-    /// <param name="target">The recipients. The node never sends to itself.</param>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="payload">The content.</param>
-    /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
-    /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
-    /// <inheritdoc cref="SendAsync{T}" path="/exception"/>
+    /// <summary>Sends a payload with a type number (see <see cref="MessageTypeNumber"/>).</summary>
+    /// <inheritdoc cref="SendAsync{T}"/>
     ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -79,14 +73,8 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
     Task<TReply> RequestAsync<TRequest, TReply>(NodeId to, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a request with a type number to a member and waits for the reply.</summary>
-    /// <param name="to">The member. A node cannot send a request to itself.</param>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="payload">The content of the request.</param>
-    /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Cancels the request and the token of the remote handler.</param>
-    /// <returns>The content of the reply.</returns>
-    /// <inheritdoc cref="RequestAsync{TRequest, TReply}(NodeId, TRequest, RequestOptions?, CancellationToken)" path="/exception"/>
+    /// <summary>Sends a request with a type number (see <see cref="MessageTypeNumber"/>) to a member, and waits for the reply.</summary>
+    /// <inheritdoc cref="RequestAsync{TRequest, TReply}(NodeId, TRequest, RequestOptions?, CancellationToken)"/>
     Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -133,7 +121,7 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable Handle<T>(Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
 
-    /// <summary>Registers a handler for the messages with a type number.</summary>
+    /// <summary>Registers a handler for the messages with a type number, which have no .NET type. Most programs use <see cref="Handle{T}"/>.</summary>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <param name="handler">
     /// Handles a message. Many calls can run at the same time. The cancellation token fires when the node stops. If the handler throws, the sender of a
@@ -158,16 +146,9 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable HandleRequest<TRequest, TReply>(Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null);
 
-    /// <summary>Registers a handler for the requests with a type number.</summary>
-    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
-    /// <param name="handler">
-    /// Returns the reply to a request. Many calls can run at the same time. The cancellation token fires when the request is cancelled or times out, or when
-    /// the node stops. If the handler throws, the sender gets a <see cref="RemoteHandlerException"/>.
-    /// </param>
-    /// <param name="options">The concurrency and order of the handler. Default: many requests at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
+    /// <summary>Registers a handler for the requests with a type number (see <see cref="MessageTypeNumber"/>).</summary>
+    /// <inheritdoc cref="HandleRequest{TRequest, TReply}"/>
     /// <exception cref="MessageTypeException">The type number is out of range, or already has a request handler.</exception>
-    /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable HandleRequest(int type, Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler, HandlerOptions? options = null);
 }
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip;
@@ -43,6 +44,7 @@ public sealed class TableOptions
     /// <remarks>
     /// With the default, a node that listens only on loopback and has no seeds creates the table alone, as with <see cref="TableFounding.Single"/>.
     /// </remarks>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public TableFounding Founding { get; set; }
 
     /// <summary>
@@ -50,12 +52,14 @@ public sealed class TableOptions
     /// <see cref="ExpectOf"/>, at most <see cref="ExpectOf"/>, and the same on all nodes.
     /// Default: 0, which is required with any other value of <see cref="Founding"/>.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public int Expect { get; set; }
 
     /// <summary>
     /// With <see cref="TableFounding.Expect"/>, the maximum number of nodes that may start before the first table exists. Must be 1 to 64, and the same on
     /// all nodes. Default: 0, which is required with any other value of <see cref="Founding"/>.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public int ExpectOf { get; set; }
 
     /// <summary>

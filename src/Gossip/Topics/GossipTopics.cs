@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -91,13 +92,15 @@ public sealed class GossipTopics : IGossipTopics
     }
 
     /// <summary>
-    /// Subscribes with an inbox instead of a handler. When the inbox is full, publications are refused, and their publishers get the reason.
+    /// Subscribes with an inbox instead of a handler. When the inbox is full, publications are refused, and their publishers get the reason. Most
+    /// programs use <see cref="SubscribeAsync{T}"/>.
     /// </summary>
     /// <inheritdoc cref="IGossipTopics.SubscribeAsync{T}" path="/exception"/>
     /// <param name="pattern">The pattern. See <see cref="TopicPattern"/>.</param>
     /// <param name="options">The queue group, the timeout, and the capacity of the inbox. Default: no group, 5 seconds, 256 publications.</param>
     /// <param name="cancellationToken">Cancels this call and withdraws the subscription. It has no effect after the call has completed.</param>
     /// <returns>The inbox. The task completes when every other alive member has confirmed the subscription.</returns>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public async Task<TopicInbox> OpenInboxAsync(string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options = SubscribeOptions.Checked(options);

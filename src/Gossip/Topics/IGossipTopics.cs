@@ -71,10 +71,6 @@ public interface IGossipTopics
     /// <summary>Publishes text, a number, bytes or an object to all subscribers of a topic, including this node.</summary>
     /// <inheritdoc cref="PublishAsync(string, int, MessagePayload, SendOptions?, CancellationToken)"/>
     /// <typeparam name="T">The type. It needs no registration, except with trimming. See <see cref="MessageTypeNumber.Unregistered"/>.</typeparam>
-    /// <param name="topic">The topic, such as <c>orders.eu.created</c>, without wildcards.</param>
-    /// <param name="message">The object.</param>
-    /// <param name="options">The delivery guarantee, the timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
-    /// <param name="cancellationToken">Stops retrying. Subscribers that already have the publication may still handle it.</param>
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     ValueTask<PublishResult> PublishAsync<T>(string topic, T message, SendOptions? options = null, CancellationToken cancellationToken = default);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Net;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -89,6 +90,18 @@ public sealed partial class ResultTypeTests
             Assert.Equal(acceptor, Assert.Single((status with { Voters = [voter] }).Acceptors));
             Assert.Equal(voter, Assert.Single((status with { Acceptors = [acceptor] }).Voters));
         }
+    }
+
+    [Fact]
+    public void IntelliSense_offers_no_name_with_acceptor()
+    {
+        var names = typeof(GossipNode).Assembly.GetExportedTypes().Where(IsOffered)
+            .SelectMany(static type => type.GetMembers().Where(static member => member is not MethodInfo { IsSpecialName: true } && IsOffered(member)).Append(type))
+            .Select(static member => member.Name);
+
+        Assert.DoesNotContain(names, static name => name.Contains("acceptor", StringComparison.OrdinalIgnoreCase));
+
+        static bool IsOffered(MemberInfo member) => member.GetCustomAttribute<EditorBrowsableAttribute>()?.State != EditorBrowsableState.Never;
     }
 
     /// <summary>Calls a constructor and sets all properties, because a null hides a type that JSON cannot write.</summary>

@@ -89,6 +89,8 @@ public sealed class MixedClusterTests
 
         Assert.True((await ours[1].Topics.PublishAsync("news.today", new Note("published"), cancellationToken: Token)).Succeeded);
         Assert.Contains("published", await released.DoAsync("heard"), StringComparison.Ordinal);
+        var unregistered = await ours[1].Topics.PublishAsync("news.today", "text", Token); // reaches the released subscription, which wants a Note
+        Assert.Contains($"type {MessageTypeNumber.Unregistered}", unregistered.Targets.Single(target => target.Target.Id == released.Id).Error, StringComparison.Ordinal);
         Assert.Equal("True", await released.DoAsync("publish news.today back-published"));
         await Awaiting.UntilAsync(() => heard.Contains("back-published"));
     }

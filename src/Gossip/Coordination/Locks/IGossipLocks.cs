@@ -38,13 +38,7 @@ public interface IGossipLocks
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The lock, or null if it did not become available in time. Dispose the lock to release it.</returns>
     /// <exception cref="CoordinationUnavailableException">No majority of the voters answered in time.</exception>
-    /// <exception cref="CoordinationLimitException">
-    /// The name is too long, the number of permits is out of range, or the space that the locks share with the store is full.
-    /// </exception>
-    /// <exception cref="LockTermsException">Other requests for the lock specify a different number of <see cref="LockOptions.Permits"/>.</exception>
-    /// <exception cref="GossipStateException">The node was not started, or is stopping.</exception>
-    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
-    /// <exception cref="ArgumentException">The name is empty or not valid text.</exception>
+    /// <inheritdoc cref="AcquireAsync" path="/exception"/>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is negative, and is not <see cref="Timeout.InfiniteTimeSpan"/>.</exception>
     Task<GossipLock?> TryAcquireAsync(string name, TimeSpan timeout = default, LockOptions? options = null, CancellationToken cancellationToken = default);
 

@@ -30,9 +30,7 @@ public interface IGossipStore
     /// <param name="prefix">The key prefix, such as <c>config/</c>. Default: empty, for all entries.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The entries, in ordinal order of their keys.</returns>
-    /// <exception cref="CoordinationUnavailableException">No majority of the voters answered in time.</exception>
-    /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
-    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
     Task<IReadOnlyList<StoreEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default);
 
     /// <summary>Creates or overwrites an entry.</summary>
@@ -64,9 +62,7 @@ public interface IGossipStore
     /// <param name="ifVersion">Removes the entry only if it still has this <see cref="StoreEntry.Version"/>. Default: null.</param>
     /// <param name="cancellationToken">Cancels the wait. The removal may still happen.</param>
     /// <returns>True if the entry was removed. False if it does not exist, or if its version differs from <paramref name="ifVersion"/>.</returns>
-    /// <exception cref="CoordinationUnavailableException">No majority of the voters answered in time.</exception>
-    /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
-    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
     /// <exception cref="CoordinationLimitException">The key is too long.</exception>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     Task<bool> DeleteAsync(string key, long? ifVersion = null, CancellationToken cancellationToken = default);
@@ -80,9 +76,7 @@ public interface IGossipStore
     /// <returns>The new value of the entry.</returns>
     /// <exception cref="StoreNumberException">The entry is not a whole number, or the sum would be out of range.</exception>
     /// <exception cref="CoordinationLimitException">The key is too long, or the store is full.</exception>
-    /// <exception cref="CoordinationUnavailableException">No majority of the voters answered in time.</exception>
-    /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
-    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     Task<long> IncrementAsync(string key, long amount = 1, CancellationToken cancellationToken = default);
 
@@ -96,9 +90,7 @@ public interface IGossipStore
     /// A lock passed to <see cref="StoreTransaction.While"/>, <see cref="SetOptions.While"/> or <see cref="SetOptions.BoundTo"/> is lost, so nothing was
     /// written.
     /// </exception>
-    /// <exception cref="CoordinationUnavailableException">No majority of the voters answered in time.</exception>
-    /// <exception cref="GossipStateException">The node was not started, or has stopped.</exception>
-    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
     /// <example>
     /// <code>
     /// var isMoved = await node.Store.CommitAsync(changes =&gt; changes.IfVersion("a", entry.Version).Delete("a").Set("b", entry.Value));

@@ -12,7 +12,18 @@ using var handler = receiver.Messages.Handle<Order>((order, context, cancellatio
 
 await using var sender = await StartAsync(receiver.View.Local.Address.ToString());
 var result = await sender.Messages.SendAsync(Target.Node(receiver.View.Local.Id), new Order("lamps", new() { [7] = 2 }));
-return result.Succeeded ? 0 : 1;
+
+// A number needs no registration. An object does, and must not be written without its trimmed members.
+var number = new MessageContext { Payload = MessagePayload.From(42) }.Read<int>();
+try
+{
+    MessagePayload.From(new Parcel());
+    return 2;
+}
+catch (PayloadException)
+{
+    return result.Succeeded && number == 42 ? 0 : 1;
+}
 
 static Task<GossipNode> StartAsync(string? seed = null)
 {

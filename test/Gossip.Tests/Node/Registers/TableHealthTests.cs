@@ -24,6 +24,8 @@ public sealed class TableHealthTests
         Assert.True(status is { IsFounded: true, HasQuorum: true, IsVoter: true, IsCoordinator: true, Epoch: 1, KnownVersion: 1, Diagnosis: "" }, status.ToString());
         var acceptor = Assert.Single(status.Acceptors);
         Assert.Equal(new TableAcceptor(node.Id, node.View.Local.Address, IsDurable: false, TableAcceptorState.Serving), acceptor);
+        var data = (await CheckAsync(node)).Data;
+        Assert.All(["tableVoters", "tableVotersServing", "tableAcceptors", "tableAcceptorsServing"], key => Assert.Equal(1, data[key]));
     }
 
     [Fact]
