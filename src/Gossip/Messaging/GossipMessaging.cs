@@ -62,7 +62,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         _invocation = new HandlerInvocation(host, _handlers, _pipeline, compression, parts, maxMessageSize, Counters);
         _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
-        _intake = _lanes.Intake = new MessageIntake(host, types, _handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
+        _intake = new MessageIntake(host, types, _handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters, options);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);

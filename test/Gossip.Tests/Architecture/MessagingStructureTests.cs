@@ -22,6 +22,30 @@ public sealed class MessagingStructureTests
         Assert.Equal([composition.Name], others.Where(file => types.Any(type => file.Text.Contains(type, StringComparison.Ordinal))).Select(static file => file.Name));
     }
 
+    /// <summary>Only <c>Lanes/Running</c> may block, wait, read a clock or reach the network.</summary>
+    [Fact]
+    public void Core_of_lanes_names_no_lock_timer_task_thread_or_clock()
+    {
+        string[] impure = ["lock", "async", "Lock", "Monitor", "ITimer", "TimeProvider", "Stopwatch", "Task", "ValueTask", "Thread", "ThreadPool", "INodeContext", "ITransportConnection"];
+        var driver = Files("Messaging", "Lanes", "Running");
+        var core = Files("Messaging", "Lanes").Except(driver).ToArray();
+        var forbidden = impure.Concat(driver.Select(Path.GetFileNameWithoutExtension)).ToHashSet();
+
+        Assert.Contains("LaneEngine.cs", core.Select(Path.GetFileName));
+        Assert.Empty(from file in core from token in Parse(file).DescendantTokens() where forbidden.Contains(token.Text) select $"{Path.GetFileName(file)}: {token.Text}");
+    }
+
+    [Fact]
+    public void Only_public_facades_and_generated_log_messages_are_partial()
+    {
+        Assert.Empty(
+            from file in Files("Messaging")
+            from type in Parse(file).DescendantNodes().OfType<TypeDeclarationSyntax>()
+            where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !type.Modifiers.Any(SyntaxKind.PublicKeyword)
+            where !type.Members.Any(static member => member.Modifiers.Any(SyntaxKind.PartialKeyword))
+            select type.Identifier.Text);
+    }
+
     private static string[] Files(params string[] folders) =>
     [
         .. Directory.EnumerateFiles(Path.Combine([Source, .. folders]), "*.cs", SearchOption.AllDirectories)

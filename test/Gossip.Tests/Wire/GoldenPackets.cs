@@ -94,9 +94,9 @@ internal static class GoldenPackets
     private static int WriteLane(Span<byte> packet, in PacketHeader header)
     {
         var lane = new OutgoingLane(5);
-        lane.Add(new LaneMessage(MessageMode.Request, UserType, MessagePayload.FromText("hello"), TimeSpan.FromSeconds(2)), MessageMode.Request, default, TimeProvider.System);
-        lane.Add(new LaneMessage(MessageMode.Reliable, UserType, MessagePayload.FromText("never mind"), TimeSpan.FromSeconds(2)), MessageMode.Reliable, default, TimeProvider.System);
-        lane.Find(2)!.Skip(2);
+        lane.Add(new LaneMessage(MessageMode.Request, UserType, MessagePayload.FromText("hello"), TimeSpan.FromSeconds(2)), MessageMode.Request, new LaneTime(default, DateTime.UtcNow.Ticks));
+        lane.Add(new LaneMessage(MessageMode.Reliable, UserType, MessagePayload.FromText("never mind"), TimeSpan.FromSeconds(2)), MessageMode.Reliable, new LaneTime(default, DateTime.UtcNow.Ticks));
+        lane.Find(2)!.Skip(2, count: 1);
         header.Write(packet);
         var writer = new WireWriter(packet[PacketHeader.Size..]);
         new LaneHeader

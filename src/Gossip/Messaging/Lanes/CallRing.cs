@@ -88,16 +88,6 @@ internal sealed class CallRing
         return true;
     }
 
-    /// <summary>Removes and returns all calls.</summary>
-    public PendingCall[] Clear()
-    {
-        PendingCall[] all = [.. All];
-        Array.Clear(_slots);
-        _overflow.Clear();
-        Count = 0;
-        return all;
-    }
-
     /// <summary>
     /// Searches backwards for the nearest call that could contain <paramref name="number"/>. Returns the offset of that call's first message, which is 0 or
     /// negative.

@@ -20,51 +20,78 @@ internal enum LaneArrival
 }
 
 /// <summary>
-/// The receiving side of a lane, which is an ordered, acknowledged sequence of frames from one node to another. Accepts each frame once and in order. Uses no
-/// sockets, clocks or tasks. Not thread-safe.
+/// The receiving side of a lane, which is an ordered, acknowledged sequence of frames from one node to another. Accepts each frame once and in order, and
+/// decides when to acknowledge.
 /// </summary>
-internal sealed class IncomingLane
+internal sealed class IncomingLane(LaneOutbox outbox)
 {
-    /// <summary>The number of the lane; 0 before its first packet.</summary>
-    public ulong Id { get; private set; }
-
-    /// <summary>The frame number up to which all frames have arrived.</summary>
-    public ulong ReceivedUpTo { get; private set; }
-
-    /// <summary>The highest stamp (transmission number) that arrived.</summary>
-    public ulong HighestStamp { get; private set; }
+    /// <summary>The number of received bytes after which an acknowledgement is sent without delay, so that a fast sender never waits.</summary>
+    private const int MaxUnacknowledgedBytes = 256 * 1024;
 
     /// <summary>
-    /// The number of reliable messages from this lane that this node has finished with, whatever their outcome. The sender uses it for flow control.
+    /// The time for which an acknowledgement waits for an outgoing frame that can carry it. It is shorter than the time after which the other node asks for
+    /// the acknowledgement.
     /// </summary>
-    public ulong Finished { get; private set; }
+    private static readonly TimeSpan AcknowledgementDelay = TimeSpan.FromMilliseconds(200);
 
-    public LaneArrival Accept(in LaneHeader header)
+    private ulong _id; // the number of the lane; 0 before its first packet
+    private ulong _receivedUpTo;
+    private ulong _highestStamp;
+    private ulong _finished;
+    private (ulong Lane, ulong Frame) _refused; // a lane that this node has forgotten and must refuse, or 0
+    private int _unacknowledgedBytes;
+
+    public bool MustAcknowledge { get; private set; }
+
+    public TimeSpan AcknowledgeAt { get; private set; } = TimeSpan.MaxValue;
+
+    /// <summary>The fields of the next outgoing header that describe this lane.</summary>
+    public LaneHeader Acknowledgement => _refused.Lane == 0
+        ? new LaneHeader { AckedLane = _id, Acked = _receivedUpTo, HighestStamp = _highestStamp, Finished = _finished }
+        : new LaneHeader { AckedLane = _refused.Lane, Acked = _refused.Frame, IsRefusal = true };
+
+    /// <summary>Checks a packet that has <paramref name="size"/> bytes after its header.</summary>
+    public LaneArrival Accept(in LaneHeader header, int size, TimeSpan now)
     {
-        if (header.Lane < Id || (header.Lane > Id && header.IsEstablished))
+        if (header.Lane < _id || (header.Lane > _id && header.IsEstablished))
         {
+            _refused = header.Lane > _id ? (header.Lane, header.Number) : default;
+            MustAcknowledge |= _refused.Lane != 0;
             return LaneArrival.UnknownLane;
         }
 
-        if (header.Lane > Id)
+        if (header.Lane > _id)
         {
-            (Id, ReceivedUpTo, HighestStamp, Finished) = (header.Lane, 0, 0, 0);
+            (_id, _receivedUpTo, _highestStamp, _finished) = (header.Lane, 0, 0, 0);
         }
 
-        HighestStamp = Math.Max(HighestStamp, header.Stamp);
-        if (header.Number == 0)
+        var arrival = header.Number == 0 ? LaneArrival.NoFrame
+            : header.Number == _receivedUpTo + 1 ? LaneArrival.Next
+            : header.Number <= _receivedUpTo ? LaneArrival.Duplicate
+            : LaneArrival.OutOfOrder;
+        _highestStamp = Math.Max(_highestStamp, header.Stamp);
+        _unacknowledgedBytes += size + LaneFrame.Overhead;
+        MustAcknowledge |= header.IsAckRequested || arrival is LaneArrival.Duplicate or LaneArrival.OutOfOrder
+            || _unacknowledgedBytes >= MaxUnacknowledgedBytes;
+        if (arrival == LaneArrival.Next)
         {
-            return LaneArrival.NoFrame;
+            _receivedUpTo++;
+            outbox.WakeBy(AcknowledgeAt = AcknowledgeAt == TimeSpan.MaxValue ? now + AcknowledgementDelay : AcknowledgeAt);
         }
 
-        if (header.Number != ReceivedUpTo + 1)
-        {
-            return header.Number <= ReceivedUpTo ? LaneArrival.Duplicate : LaneArrival.OutOfOrder;
-        }
-
-        ReceivedUpTo++;
-        return LaneArrival.Next;
+        return arrival;
     }
 
-    public void Finish(ulong messages = 1) => Finished += messages;
+    /// <summary>Counts reliable messages that this node has finished with, whatever their outcome. The sender uses the count for flow control.</summary>
+    public void Finish(ulong messages) => _finished += messages;
+
+    public void OnTimer(TimeSpan now)
+    {
+        if (now >= AcknowledgeAt)
+        {
+            (MustAcknowledge, AcknowledgeAt) = (true, TimeSpan.MaxValue);
+        }
+    }
+
+    public void OnAcknowledgementSent() => (MustAcknowledge, _refused, _unacknowledgedBytes, AcknowledgeAt) = (false, default, 0, TimeSpan.MaxValue);
 }

@@ -19,6 +19,7 @@ internal sealed class LaneFrame(int size)
     private const byte SkippedKey = (((int)MessageKind.Skipped << WireWriter.WireTypeBits) & 0x7f) | (int)WireType.Bytes | 0x80;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(HeaderRoom + size);
+    private bool _isReleased; // the frame was acknowledged or dropped
 
     /// <summary>The number of the frame in its lane.</summary>
     public ulong Number { get; set; }
@@ -52,7 +53,7 @@ internal sealed class LaneFrame(int size)
     /// <summary>The time at which the first message or request was added, in UTC ticks.</summary>
     public ulong Created { get; set; }
 
-    /// <summary>The time at which the first message or request was added, on the monotonic clock (<see cref="LaneTable.Now"/>).</summary>
+    /// <summary>The time at which the first message or request was added, on the monotonic clock.</summary>
     public TimeSpan Opened { get; set; }
 
     /// <summary>The stamp of the frame's latest transmission. Each transmission on a lane gets a new, higher stamp.</summary>
@@ -72,9 +73,6 @@ internal sealed class LaneFrame(int size)
     /// <summary>Whether the other node certainly did not handle this frame. Used after that node has refused a frame of this lane.</summary>
     /// <param name="firstRefused">The result of <see cref="OutgoingLane.FirstRefused"/>.</param>
     public bool IsKnownUnhandled(ulong firstRefused) => IsKnownUndelivered || Number >= firstRefused;
-
-    /// <summary>Whether the frame was released, because it was acknowledged or dropped.</summary>
-    public bool IsReleased { get; private set; }
 
     public Span<byte> Free => _buffer.AsSpan(End);
 
@@ -98,7 +96,7 @@ internal sealed class LaneFrame(int size)
     /// <summary>
     /// Marks a request, or consecutive messages, as abandoned after a timeout or cancellation. They keep their sequence numbers, and the receiver skips them.
     /// </summary>
-    public void Skip(ulong callNumber, int count = 1)
+    public void Skip(ulong callNumber, int count)
     {
         var position = HeaderRoom;
         for (var index = FirstCall; position < End && index < callNumber + (ulong)count;)
@@ -129,10 +127,20 @@ internal sealed class LaneFrame(int size)
     /// <summary>Returns the buffer to the pool as soon as no thread is sending the frame.</summary>
     public void Release()
     {
-        IsReleased = true;
+        _isReleased = true;
         if (!IsSending)
         {
             ReturnBuffer(0);
+        }
+    }
+
+    /// <summary>Records that the host has stopped reading the frame's memory.</summary>
+    public void EndSending()
+    {
+        IsSending = false;
+        if (_isReleased)
+        {
+            Release();
         }
     }
 

@@ -93,7 +93,7 @@ internal struct LaneHeader
 
     /// <summary>
     /// The flow-control window: the number of messages that the sender may send beyond <see cref="Finished"/>. A value of 0 means
-    /// <see cref="LanePeer.MinWindow"/>.
+    /// <see cref="SendWindow.MinSize"/>.
     /// </summary>
     public int Window { readonly get => _window; init => _window = value; }
 

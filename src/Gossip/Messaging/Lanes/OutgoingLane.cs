@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// The sending side of a lane, which is an ordered sequence of frames with messages and answers for one generation of another node. Each frame is kept until
-/// it is acknowledged, and is sent again if it is lost. Uses no sockets, timers or tasks. Not thread-safe.
+/// it is acknowledged, and is sent again if it is lost.
 /// </summary>
 /// <remarks>
 /// As in QUIC (RFC 9002 §3), each transmission has its own number, called the stamp. An acknowledgement names the highest stamp that arrived. An
@@ -56,21 +56,17 @@ internal sealed class OutgoingLane(ulong id)
     public bool HasNext => HasUnsent && (_framesInFlight == 0 || _bytesInFlight < MaxBytesInFlight);
 
     /// <summary>Adds a message or request, and returns its sequence number.</summary>
-    /// <param name="message">The message.</param>
-    /// <param name="mode">Whether it is a message or a request.</param>
-    /// <param name="now">The current time on the monotonic clock.</param>
-    /// <param name="clock">The wall clock for the message's creation time.</param>
-    public ulong Add(in LaneMessage message, MessageMode mode, TimeSpan now, TimeProvider clock)
+    public ulong Add(in LaneMessage message, MessageMode mode, LaneTime time)
     {
         var frame = GetWritableFrame(message.SizeBound);
         var created = 0UL;
         if (frame.Calls == 0)
         {
-            (frame.FirstCall, frame.Opened, frame.Created) = (_lastCall + 1, now, (ulong)clock.GetUtcNow().Ticks);
+            (frame.FirstCall, frame.Opened, frame.Created) = (_lastCall + 1, time.Now, (ulong)time.UtcTicks);
         }
-        else if (now - frame.Opened >= TimeSpan.FromMilliseconds(1))
+        else if (time.Now - frame.Opened >= TimeSpan.FromMilliseconds(1))
         {
-            created = (ulong)clock.GetUtcNow().Ticks;
+            created = (ulong)time.UtcTicks;
         }
 
         Commit(frame, message.Write(frame.Free, created), mode);
@@ -91,7 +87,7 @@ internal sealed class OutgoingLane(ulong id)
         Commit(frame, DataPacket.AppendCancel(frame.Free, new DeliveryAddress(default, call)), mode: null);
     }
 
-    /// <summary>Takes the next frame to send. Call <see cref="EndSending"/> afterwards.</summary>
+    /// <summary>Takes the next frame to send. Call <see cref="LaneFrame.EndSending"/> afterwards.</summary>
     public LaneFrame? Next()
     {
         if (!HasNext)
@@ -109,15 +105,6 @@ internal sealed class OutgoingLane(ulong id)
 
     /// <summary>Gets the stamp for a packet that has no frame.</summary>
     public ulong NextStamp() => ++_lastStamp;
-
-    public static void EndSending(LaneFrame frame)
-    {
-        frame.IsSending = false;
-        if (frame.IsReleased)
-        {
-            frame.Release();
-        }
-    }
 
     /// <summary>Removes the acknowledged frames. If the oldest remaining frame was lost, marks all remaining frames to be sent again.</summary>
     /// <param name="upTo">The frame number up to which the other node has received all frames.</param>

@@ -34,7 +34,7 @@ internal sealed class MessageReceiver(
 
             if (reader.Field == (int)MessageKind.Lane)
             {
-                lanes.OnPacket(origin, reader.Bytes, body[reader.Position..]); // the lane table reads the rest of the packet
+                lanes.OnPacket(origin, reader.Bytes, body[reader.Position..], intake); // the lane table reads the rest of the packet
                 return;
             }
 

@@ -40,7 +40,7 @@ public class LanePeerTests
         {
             var table = TableOf(cluster.Nodes[0], new MessagingOptions { MaxPending = 1 });
             var peer = new LanePeer(table, cluster.Nodes[1].Self);
-            Assert.True(table.TryAcquireSlot());
+            Assert.True(table.Context.TryAcquireSlot());
             _ = peer.SendAsync(message, TimeSpan.FromSeconds(5), QueueFullMode.Wait, failsFast: false, Token).AsTask();
             var (isReady, isReturned) = (false, false);
             var other = Task.Run(
@@ -48,7 +48,7 @@ public class LanePeerTests
                 {
                     while (!Volatile.Read(ref isReturned))
                     {
-                        if (table.TryAcquireSlot())
+                        if (table.Context.TryAcquireSlot())
                         {
                             table.ReleaseSlots(1);
                         }
@@ -62,7 +62,7 @@ public class LanePeerTests
             table.ReleaseSlots(1);
             await other;
 
-            Assert.False(table.TryAcquireSlot(), $"In round {round}, the call still waits beside a free place.");
+            Assert.False(table.Context.TryAcquireSlot(), $"In round {round}, the call still waits beside a free place.");
             peer.Close();
         }
     }

@@ -21,7 +21,7 @@ public class LaneTests
     public void Each_message_arrives_once_and_in_order_on_a_lossy_network(int seed)
     {
         var random = new Random(seed);
-        var (sender, receiver) = (new OutgoingLane(3), new IncomingLane());
+        var (sender, receiver) = (new OutgoingLane(3), new IncomingLane(new LaneOutbox()));
         List<(LaneHeader Header, byte[] Messages)> network = [];
         List<int> arrived = [];
         var sent = 0;
@@ -30,13 +30,13 @@ public class LaneTests
             Assert.True(step < MaxSteps, $"Only {arrived.Count} messages arrived.");
             if (sent < Messages && random.Next(3) == 0)
             {
-                Assert.Equal((ulong)sent + 1, sender.Add(Number(sent++), MessageMode.Reliable, TimeSpan.Zero, TimeProvider.System));
+                Assert.Equal((ulong)sent + 1, sender.Add(Number(sent++), MessageMode.Reliable, default(LaneTime)));
             }
 
             if (random.Next(3) == 0 && sender.Next() is { } frame)
             {
                 var packet = (Header(sender, frame), frame.Pack([]).ToArray());
-                OutgoingLane.EndSending(frame);
+                frame.EndSending();
                 Transmit(packet, frame.Stamp);
             }
 
@@ -54,7 +54,7 @@ public class LaneTests
         }
 
         Assert.Equal(Enumerable.Range(0, Messages), arrived);
-        sender.OnAcknowledged(receiver.ReceivedUpTo, receiver.HighestStamp, out _);
+        sender.OnAcknowledged(receiver.Acknowledgement.Acked, receiver.Acknowledgement.HighestStamp, out _);
         Assert.Equal((0, false), (sender.Bytes, sender.HasUnsent));
 
         void Transmit((LaneHeader, byte[]) packet, ulong stamp)
@@ -78,14 +78,14 @@ public class LaneTests
 
         void Arrive((LaneHeader Header, byte[] Messages) packet)
         {
-            if (receiver.Accept(packet.Header) == LaneArrival.Next)
+            if (receiver.Accept(packet.Header, size: 0, now: default) == LaneArrival.Next)
             {
                 Read(packet.Header, packet.Messages, arrived);
             }
 
             if (random.Next(3) != 0)
             {
-                sender.OnAcknowledged(receiver.ReceivedUpTo, receiver.HighestStamp, out _);
+                sender.OnAcknowledged(receiver.Acknowledgement.Acked, receiver.Acknowledgement.HighestStamp, out _);
             }
         }
     }
@@ -96,10 +96,10 @@ public class LaneTests
         var lane = new OutgoingLane(1);
         for (var i = 0; i < 3; i++)
         {
-            lane.Add(Number(i), MessageMode.Reliable, TimeSpan.Zero, TimeProvider.System);
+            lane.Add(Number(i), MessageMode.Reliable, default(LaneTime));
         }
 
-        lane.Find(2)!.Skip(2);
+        lane.Find(2)!.Skip(2, count: 1);
         var frame = lane.Next()!;
         List<int> arrived = [];
         Read(Header(lane, frame), frame.Pack([]).ToArray(), arrived);
@@ -110,12 +110,12 @@ public class LaneTests
     [Fact]
     public void Lane_that_its_receiver_forgot_is_foreign()
     {
-        var receiver = new IncomingLane();
-        Assert.Equal(LaneArrival.UnknownLane, receiver.Accept(new LaneHeader { Lane = 5, Number = 9, IsEstablished = true }));
-        Assert.Equal(LaneArrival.OutOfOrder, receiver.Accept(new LaneHeader { Lane = 5, Number = 2 }));
-        Assert.Equal(LaneArrival.Next, receiver.Accept(new LaneHeader { Lane = 6, Number = 1 }));
-        Assert.Equal(LaneArrival.Duplicate, receiver.Accept(new LaneHeader { Lane = 6, Number = 1, IsEstablished = true }));
-        Assert.Equal(LaneArrival.UnknownLane, receiver.Accept(new LaneHeader { Lane = 5, Number = 1 }));
+        var receiver = new IncomingLane(new LaneOutbox());
+        Assert.Equal(LaneArrival.UnknownLane, receiver.Accept(new LaneHeader { Lane = 5, Number = 9, IsEstablished = true }, size: 0, now: default));
+        Assert.Equal(LaneArrival.OutOfOrder, receiver.Accept(new LaneHeader { Lane = 5, Number = 2 }, size: 0, now: default));
+        Assert.Equal(LaneArrival.Next, receiver.Accept(new LaneHeader { Lane = 6, Number = 1 }, size: 0, now: default));
+        Assert.Equal(LaneArrival.Duplicate, receiver.Accept(new LaneHeader { Lane = 6, Number = 1, IsEstablished = true }, size: 0, now: default));
+        Assert.Equal(LaneArrival.UnknownLane, receiver.Accept(new LaneHeader { Lane = 5, Number = 1 }, size: 0, now: default));
     }
 
     /// <summary>The first transmissions of both frames may have been accepted, before the other node forgot the lane and refused the second one.</summary>
@@ -125,14 +125,14 @@ public class LaneTests
         var lane = new OutgoingLane(1);
         for (var i = 0; i < 2; i++)
         {
-            lane.Add(Number(i), MessageMode.Reliable, TimeSpan.Zero, TimeProvider.System);
-            OutgoingLane.EndSending(lane.Next()!);
+            lane.Add(Number(i), MessageMode.Reliable, default(LaneTime));
+            lane.Next()!.EndSending();
         }
 
         Assert.Equal(1UL, lane.FirstRefused(1));
         Assert.True(lane.Find(2)!.IsKnownUnhandled(lane.FirstRefused(1)));
         lane.Rewind();
-        OutgoingLane.EndSending(lane.Next()!);
+        lane.Next()!.EndSending();
 
         Assert.False(lane.Find(2)!.IsKnownUnhandled(lane.FirstRefused(1)));
         Assert.Equal(0, lane.Restart(2, refused: 1));
@@ -142,15 +142,15 @@ public class LaneTests
     public void Message_after_a_gap_of_numbers_has_a_frame_of_its_own()
     {
         var lane = new OutgoingLane(1);
-        lane.Add(Number(0), MessageMode.Reliable, TimeSpan.Zero, TimeProvider.System);
+        lane.Add(Number(0), MessageMode.Reliable, default(LaneTime));
         var failed = lane.Next()!;
-        OutgoingLane.EndSending(failed);
-        lane.Add(Number(1), MessageMode.Reliable, TimeSpan.Zero, TimeProvider.System);
-        OutgoingLane.EndSending(lane.Next()!);
+        failed.EndSending();
+        lane.Add(Number(1), MessageMode.Reliable, default(LaneTime));
+        lane.Next()!.EndSending();
         Assert.True(lane.OnFailure(failed.Stamp));
 
         Assert.Equal(1, lane.Restart(2, refused: 0));
-        var call = lane.Add(Number(2), MessageMode.Reliable, TimeSpan.Zero, TimeProvider.System);
+        var call = lane.Add(Number(2), MessageMode.Reliable, default(LaneTime));
 
         Assert.Equal(3UL, call);
         Assert.Equal(call, lane.Find(call)!.FirstCall);

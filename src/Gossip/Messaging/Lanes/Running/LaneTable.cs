@@ -7,12 +7,8 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and enforces <see cref="MessagingOptions.MaxPending"/>. Thread-safe.
+/// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and shares the slots for calls among them. Thread-safe.
 /// </summary>
-/// <remarks>
-/// A lane is an ordered, acknowledged sequence of frames to one node. A call is a message or request that awaits its outcome. Each call takes one of the
-/// <c>MaxPending</c> slots.
-/// </remarks>
 internal sealed class LaneTable(INodeContext host, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
 {
     /// <summary>
@@ -26,30 +22,17 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     private readonly long _startTimestamp = host.TimeProvider.GetTimestamp();
     private readonly Lock _gate = new(); // taken to add or remove a peer
     private Answer? _closeReason;
-    private long _lastLane; // shared by all peers, so that a new lane always has a higher number than any earlier lane to the same node
-    private int _freeSlots = options.MaxPending;
     private int _isServingStarved;
     private TaskCompletionSource? _idle;
 
-    /// <summary>Handles the received messages. Set once, before the first packet.</summary>
-    public MessageIntake Intake { get; set; } = null!;
-
     public INodeContext Host => host;
 
-    public MessagingCounters Counters => counters;
+    public LaneContext Context { get; } = new(options, counters);
 
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
-    public TimeProvider Clock => host.TimeProvider;
-
     /// <summary>The time since the table was created. It never goes back.</summary>
     public TimeSpan Now => host.TimeProvider.GetElapsedTime(_startTimestamp);
-
-    /// <summary>The flow-control window that this node announces: the number of messages from each sender that may be waiting or being handled here.</summary>
-    public int Window => Math.Max(options.HandlerQueue, LanePeer.MinWindow);
-
-    /// <summary>The number of messages to one node that can wait for a slot with <see cref="QueueFullMode.DropOldest"/>.</summary>
-    public int MaxDroppable => options.SendQueue;
 
     /// <summary>The number of calls that wait for their outcome.</summary>
     public int Count => _peers.Values.Sum(static peer => peer.Count);
@@ -70,11 +53,11 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     }
 
     /// <summary>Handles a packet that begins with the header of a lane.</summary>
-    public void OnPacket(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages)
+    public void OnPacket(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages, MessageIntake intake)
     {
         if (!LaneHeader.TryRead(header, out var lane) || origin.Connection is null || origin.Sender.Id == host.Self.Id)
         {
-            counters.CountDropped();
+            Context.Counters.CountDropped();
         }
         else if (lane.Target != host.Self)
         {
@@ -86,11 +69,11 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         }
         else if (!origin.IsSenderGone && GetOrCreateSenderPeer(origin.Sender) is { } peer)
         {
-            peer.OnPacket(lane, origin with { Answers = peer }, messages);
+            peer.OnPacket(lane, origin with { Answers = peer }, messages, intake);
         }
         else
         {
-            counters.CountDropped();
+            Context.Counters.CountDropped();
         }
     }
 
@@ -179,7 +162,7 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     {
         lock (_gate)
         {
-            _closeReason = new Answer(SendOutcome.TimedOut, Refusal.Stopping);
+            _closeReason = Answer.Stopped;
         }
 
         foreach (var (_, peer) in _peers)
@@ -188,32 +171,11 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         }
     }
 
-    public ulong NextLane() => (ulong)Interlocked.Increment(ref _lastLane);
-
     public ITimer CreateTimer(TimerCallback callback, object state)
     {
         // Otherwise the timer would keep the async-local values of the first caller.
         using var flow = ExecutionContext.IsFlowSuppressed() ? default : ExecutionContext.SuppressFlow();
         return host.TimeProvider.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
-
-    /// <summary>Takes a slot for a call. Returns false when all slots are in use.</summary>
-    public bool TryAcquireSlot()
-    {
-        // The count of free slots must never be negative, even briefly. Otherwise, a slot that is returned while the count is negative would not wake a waiting
-        // peer.
-        for (var freeSlots = Volatile.Read(ref _freeSlots); freeSlots > 0;)
-        {
-            var found = Interlocked.CompareExchange(ref _freeSlots, freeSlots - 1, freeSlots);
-            if (found == freeSlots)
-            {
-                return true;
-            }
-
-            freeSlots = found;
-        }
-
-        return false;
     }
 
     /// <summary>Queues a peer whose calls are waiting for a slot. The caller may hold that peer's lock.</summary>
@@ -222,15 +184,15 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     /// <summary>Frees the slots of finished calls, and starts waiting calls. Called without a lock.</summary>
     public void ReleaseSlots(int count)
     {
-        Interlocked.Add(ref _freeSlots, count);
-        while (Volatile.Read(ref _freeSlots) > 0 && !_starved.IsEmpty)
+        Context.ReturnSlots(count);
+        while (Context.HasFreeSlot && !_starved.IsEmpty)
         {
             if (Interlocked.Exchange(ref _isServingStarved, 1) != 0)
             {
                 return; // another thread serves the waiting peers, and checks again when it is done
             }
 
-            while (Volatile.Read(ref _freeSlots) > 0 && _starved.TryDequeue(out var peer))
+            while (Context.HasFreeSlot && _starved.TryDequeue(out var peer))
             {
                 peer.StartWaiting();
             }
@@ -244,7 +206,7 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         }
     }
 
-    private bool IsIdle => Volatile.Read(ref _freeSlots) >= options.MaxPending && _starved.IsEmpty;
+    private bool IsIdle => Context.AreAllSlotsFree && _starved.IsEmpty;
 
     private void SignalWhenIdle()
     {

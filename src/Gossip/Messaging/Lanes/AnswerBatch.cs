@@ -1,0 +1,94 @@
+using Gossip.Wire;
+
+namespace Gossip.Messaging;
+
+/// <summary>Collects the answers (receipts and replies) to the other node's messages, so that several share a packet.</summary>
+internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
+{
+    /// <summary>
+    /// The size of unacknowledged answers, in bytes, at which new replies are dropped, as they would be on a full connection. The requests then time out.
+    /// </summary>
+    private const long MaxBytes = 64L << 20;
+
+    /// <summary>
+    /// The size of unacknowledged answers, in bytes, at which even answers without a payload are dropped. This limit is reached only when the other node
+    /// acknowledges nothing.
+    /// </summary>
+    private const long MaxBytesWithReceipts = MaxBytes + (8L << 20);
+
+    private const int AnswersPerClockRead = 8; // while batching, the host reads its clock only once per this many answers
+
+    /// <summary>The longest time for which answers are batched while their thread has more messages to handle.</summary>
+    private static readonly TimeSpan Delay = TimeSpan.FromMicroseconds(100);
+
+    private readonly NumberRanges _handled = new(AnswerFields.MaxCount); // messages that were handled, and whose answers are not in a frame yet
+    private int _unsent; // the number of answers added since the last packet was sent
+    private bool _isDue;
+
+    /// <summary>Whether receipts that are not in a frame yet must be sent now.</summary>
+    public bool HasDueReceipts => _isDue && !_handled.IsEmpty;
+
+    /// <summary>The time at which the host's timer ends the batch, in case the next handler runs for a long time.</summary>
+    public TimeSpan WakeAt { get; private set; } = TimeSpan.MaxValue;
+
+    /// <summary>Whether <see cref="TryEnd"/> is worth calling. A hint, which a host may read while another thread uses the lane.</summary>
+    public bool MayEnd(bool mayDefer) =>
+        Volatile.Read(ref _unsent) is > 0 and var unsent && (!mayDefer || WakeAt == TimeSpan.MaxValue || unsent % AnswersPerClockRead == 1);
+
+    public void AddHandled(ulong sequence)
+    {
+        if (lane.AnswerBytes < MaxBytesWithReceipts)
+        {
+            _handled.Add(sequence);
+            _unsent++;
+        }
+    }
+
+    public void Add(MessageMode mode, ulong sequence, in Answer answer)
+    {
+        // TimedOut is not sent, because the requester detects the timeout itself.
+        if (answer.Outcome != SendOutcome.TimedOut && lane.AnswerBytes < (answer.Reply.Size == 0 ? MaxBytesWithReceipts : MaxBytes))
+        {
+            lane.Add(mode == MessageMode.Request ? MessageKind.Reply : MessageKind.Receipt, sequence, answer);
+            _unsent++;
+        }
+    }
+
+    /// <summary>Makes the answers due. With <paramref name="mayDefer"/>, returns false instead while the batch is young.</summary>
+    public bool TryEnd(bool mayDefer, TimeSpan now)
+    {
+        if (mayDefer && WakeAt == TimeSpan.MaxValue)
+        {
+            outbox.WakeBy(WakeAt = now + Delay);
+        }
+
+        var isOver = !mayDefer || now >= WakeAt;
+        _isDue |= isOver;
+        return isOver;
+    }
+
+    /// <summary>Makes the answers due, if there are any.</summary>
+    public void End() => _isDue |= _unsent > 0;
+
+    public void OnTimer(TimeSpan now)
+    {
+        if (now >= WakeAt)
+        {
+            (_isDue, WakeAt) = (true, TimeSpan.MaxValue);
+        }
+    }
+
+    /// <summary>Writes the receipts for the handled messages into a frame. One receipt covers a range of consecutive messages.</summary>
+    public void Flush()
+    {
+        foreach (var (first, count) in _handled.Merge())
+        {
+            lane.Add(MessageKind.Receipt, first, new Answer(SendOutcome.Handled), count);
+        }
+
+        _handled.Clear();
+        (_isDue, WakeAt, _unsent) = (false, TimeSpan.MaxValue, 0);
+    }
+
+    public void DropReceipts() => _handled.Clear();
+}

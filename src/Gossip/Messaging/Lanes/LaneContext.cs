@@ -1,0 +1,51 @@
+namespace Gossip.Messaging;
+
+/// <summary>The time, as passed to the calls into a <see cref="LaneEngine"/> that can write a message.</summary>
+/// <param name="Now">Monotonic time, from an arbitrary start.</param>
+/// <param name="UtcTicks">The wall time, which becomes the creation time of messages.</param>
+internal readonly record struct LaneTime(TimeSpan Now, long UtcTicks);
+
+/// <summary>
+/// The limits and numbers that all lanes of a node share. Each call takes one of the <see cref="MessagingOptions.MaxPending"/> slots. Thread-safe.
+/// </summary>
+internal sealed class LaneContext(MessagingOptions options, MessagingCounters counters)
+{
+    private long _lastLane;
+    private int _freeSlots = options.MaxPending;
+
+    public MessagingCounters Counters => counters;
+
+    /// <summary>The flow-control window that this node announces: the number of messages from each sender that may be waiting or being handled here.</summary>
+    public int Window => options.HandlerQueue;
+
+    /// <summary>The number of messages to one node that can wait for a slot with <see cref="QueueFullMode.DropOldest"/>.</summary>
+    public int MaxDroppable => options.SendQueue;
+
+    public bool HasFreeSlot => Volatile.Read(ref _freeSlots) > 0;
+
+    public bool AreAllSlotsFree => Volatile.Read(ref _freeSlots) >= options.MaxPending;
+
+    /// <summary>Gets the number of a new lane, which is higher than that of any earlier lane to any node.</summary>
+    public ulong NextLane() => (ulong)Interlocked.Increment(ref _lastLane);
+
+    /// <summary>Takes a slot for a call. Returns false when all slots are in use.</summary>
+    public bool TryAcquireSlot()
+    {
+        // The count of free slots must never be negative, even briefly. Otherwise, a slot that is returned while the count is negative would not wake a waiting
+        // lane.
+        for (var freeSlots = Volatile.Read(ref _freeSlots); freeSlots > 0;)
+        {
+            var found = Interlocked.CompareExchange(ref _freeSlots, freeSlots - 1, freeSlots);
+            if (found == freeSlots)
+            {
+                return true;
+            }
+
+            freeSlots = found;
+        }
+
+        return false;
+    }
+
+    public void ReturnSlots(int count) => Interlocked.Add(ref _freeSlots, count);
+}

@@ -1,0 +1,104 @@
+using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Transport;
+
+namespace Gossip.Messaging;
+
+/// <summary>
+/// Chooses the connection for the packets of a lane. One thread at a time sends. Other threads report on connections meanwhile: such a race only changes which
+/// connection is tried next.
+/// </summary>
+internal sealed class LaneRoute(INodeContext host, NodeInstance target)
+{
+    /// <summary>The interval at which a direct connection is tried while packets go through a relay.</summary>
+    private static readonly TimeSpan DirectProbeInterval = TimeSpan.FromSeconds(10);
+
+    private ITransportConnection? _current; // used for as long as it works, because packets on different connections can be reordered
+    private ITransportConnection? _inbound; // the connection on which the other node's latest packet arrived
+    private ITransportConnection? _connectionToFlush;
+    private NodeEndpoint _endpointToFlush;
+    private TimeSpan _directProbeAt;
+
+    public bool IsRelayed => _current is RelayedConnection;
+
+    public bool Uses(ITransportConnection connection) => _current == connection || _inbound == connection;
+
+    public void OnArrival(ITransportConnection? connection)
+    {
+        _inbound = connection;
+        if (connection is not RelayedConnection)
+        {
+            StopRelaying(); // a direct connection works
+        }
+    }
+
+    public void StopRelaying() => _current = IsRelayed ? null : _current;
+
+    public void ForgetConnections() => _current = _inbound = null;
+
+    /// <summary>Whether it is time to try the direct path again. Returns true once per interval.</summary>
+    public bool TryBeginDirectProbe(TimeSpan now)
+    {
+        var isDue = now >= _directProbeAt;
+        _directProbeAt = isDue ? now + DirectProbeInterval : _directProbeAt;
+        return isDue;
+    }
+
+    /// <summary>Queues a packet on the current connection. If there is none, the transport dials the node, or another member relays the packet.</summary>
+    public bool TryQueue(ReadOnlySpan<byte> packet)
+    {
+        if (_current is { } current && TryQueue(current, packet))
+        {
+            return true;
+        }
+
+        if (_inbound is { } inbound && inbound != _current && TryQueue(inbound, packet))
+        {
+            _current = inbound;
+            return true;
+        }
+
+        ForgetConnections();
+        return TryQueueForMember(packet) ?? host.Clients.TrySend(target, packet);
+    }
+
+    /// <summary>Queues a packet for the member's endpoint. Returns null when the other node is not in the cluster view.</summary>
+    public bool? TryQueueForMember(ReadOnlySpan<byte> packet)
+    {
+        if (host.View.Find(target.Id) is not { } member)
+        {
+            return null;
+        }
+
+        _endpointToFlush = member.Endpoint;
+        return member.Instance == target && host.Transport.TrySendFrameWithoutFlush(_endpointToFlush, packet);
+    }
+
+    /// <summary>Writes the queued packets to the network.</summary>
+    public void Flush()
+    {
+        if (_connectionToFlush is { } connection)
+        {
+            _connectionToFlush = null;
+            connection.Flush();
+        }
+
+        if (!_endpointToFlush.IsNone)
+        {
+            var endpoint = _endpointToFlush;
+            _endpointToFlush = default;
+            host.Transport.Flush(endpoint);
+        }
+    }
+
+    private bool TryQueue(ITransportConnection connection, ReadOnlySpan<byte> packet)
+    {
+        if (_connectionToFlush != connection)
+        {
+            Flush();
+            _connectionToFlush = connection;
+        }
+
+        return connection.TrySendWithoutFlush(packet);
+    }
+}
