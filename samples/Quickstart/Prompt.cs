@@ -115,7 +115,7 @@ internal sealed class Prompt(Cluster cluster, Screen screen)
     private async Task ExplainAsync(string name, CancellationToken token)
     {
         var reasons = await cluster[_current].AskAsync<Reasons?>(Verb.Explain, token, IdOf(name));
-        screen.Reasons($"{_current} on {name}", reasons is null ? "nothing is known" : cluster.WithNames(reasons.Text));
+        screen.Reasons($"{_current} on {name}", reasons is null ? "nothing is known" : reasons.Text);
     }
 
     private async Task EndAsync(string name, Func<NodeProcess, Task> end, CancellationToken token)

@@ -11,7 +11,7 @@ internal sealed class Cluster : ProcessGroup<NodeProcess>
     public const string Worker = "worker";
 
     /// <summary>Any free port of this machine, so that several tours can run at the same time.</summary>
-    public const string AnyPort = "127.0.0.1:0";
+    private const string AnyPort = "127.0.0.1:0";
 
     private readonly ConcurrentDictionary<string, string> _names = [];
     private readonly ConcurrentDictionary<string, string> _addresses = [];
@@ -51,8 +51,4 @@ internal sealed class Cluster : ProcessGroup<NodeProcess>
     }
 
     public string NameOf(string id) => _names.GetValueOrDefault(id, id);
-
-    /// <summary>Replaces the shortened node ids in a message from the library with the nodes' names.</summary>
-    public string WithNames(string text) => _names.Aggregate(text, (result, pair) =>
-        result.Replace(NodeId.Parse(pair.Key).Prefix, pair.Value, StringComparison.Ordinal));
 }

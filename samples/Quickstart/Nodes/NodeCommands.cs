@@ -16,9 +16,6 @@ internal sealed record Reply(string Text, int ProcessId);
 /// <summary>The commands that the parent process can send to a node. Each takes only a line or two of library code.</summary>
 internal sealed class NodeCommands
 {
-    /// <summary>The metadata key with the name of a node.</summary>
-    public const string NameKey = "name";
-
     private readonly GossipNode _node;
     private readonly ConcurrentQueue<Received> _inbox = [];
 
@@ -35,7 +32,7 @@ internal sealed class NodeCommands
     }
 
     public static Peer Describe(ClusterMember member) => new(
-        member.Metadata.ConvertOr(NameKey, member.Id.Prefix),
+        member.Name,
         member.Id.ToString(),
         member.Instance.Generation,
         member.Address.ToString(),

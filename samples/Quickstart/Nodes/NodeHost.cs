@@ -20,11 +20,11 @@ internal static class NodeHost
         var options = new GossipOptions
         {
             ClusterName = settings.ClusterName,
+            NodeId = settings.Name,
             BindAddress = settings.BindAddress,
             Profile = GossipProfile.Local,
             StopTimeout = StopTimeout,
         };
-        options.Metadata[NodeCommands.NameKey] = settings.Name;
         foreach (var tag in settings.Tags)
         {
             options.Tags.Add(tag);

@@ -38,7 +38,7 @@ internal static class Lifecycle
         screen.Table(["survivor", "suspects beta after", "declares it dead after"], rows);
         foreach (var (survivor, reason) in survivors.Zip(reasons))
         {
-            screen.Reasons($"why {survivor.Name} believes that beta is dead", cluster.WithNames(reason.Text));
+            screen.Reasons($"why {survivor.Name} believes that beta is dead", reason.Text);
         }
 
         ClaimException.Unless(reasons.All(reason => reason is { State: MemberState.Dead, DeclaredDeadBy: not null }), "a survivor does not know which node declared beta dead");
@@ -53,7 +53,7 @@ internal static class Lifecycle
         var (cluster, screen, broken, token) = context;
         var before = cluster.Alpha.Latest().Peers.Single(peer => peer is { Name: "beta", State: MemberState.Dead });
         var plan = cluster.Plan("beta", cluster.Alpha.Latest().Local.Address);
-        var beta = await cluster.StartAsync(broken ? plan with { BindAddress = Cluster.AnyPort } : plan, token);
+        var beta = await cluster.StartAsync(broken ? plan with { Name = "delta" } : plan, token);
         var starting = await beta.WhenAsync<Starting>("its own start", _ => true, token);
         var after = beta.Latest().Local;
         screen.Table(
@@ -62,7 +62,7 @@ internal static class Lifecycle
             {
                 row.Item1, NodeId.Parse(row.Item2.Id).Prefix, row.Item2.Generation.ToString("x", CultureInfo.InvariantCulture), row.Item2.Address,
             }));
-        ClaimException.Unless(before.Id == after.Id, "a restart at the same address should have the same identity");
+        ClaimException.Unless(before.Id == after.Id, "a restart with the same name should have the same identity");
         ClaimException.Unless(after.Generation > before.Generation, "a restart should have a higher generation");
 
         List<string> times = [];

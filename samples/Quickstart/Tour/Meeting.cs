@@ -77,7 +77,7 @@ internal static class Meeting
             && values.All(value => peer.Metadata.TryGetValue(value.Key, out var found) && found == new TypedText(value.Kind, value.Text));
     }
 
-    /// <summary>Whether all members are alive, and their first metadata has arrived.</summary>
+    /// <summary>Whether all members are alive, and their names and tags have arrived.</summary>
     private static bool IsComplete(Snapshot snapshot) =>
-        snapshot.Peers.Count(peer => peer.State == MemberState.Alive && peer.Metadata.ContainsKey(NodeCommands.NameKey)) == NodeCount;
+        snapshot.Peers.Count(peer => peer.State == MemberState.Alive && peer.Tags.Length > 0) == NodeCount;
 }
