@@ -39,13 +39,12 @@ internal sealed class Throttle(TimeProvider time, TimeSpan period, int count = 1
 {
     private readonly Lock _gate = new();
     private readonly RateLimiter _limiter = RateLimiter.FixedWindow(count, period);
-    private readonly PumpClock _clock = new(time);
 
     public bool TryAcquire()
     {
         lock (_gate)
         {
-            return _limiter.TryTake(1, _clock.Ticks);
+            return _limiter.TryTake(1, time.GetTicks());
         }
     }
 }

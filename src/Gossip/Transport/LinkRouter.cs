@@ -28,7 +28,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
         : webDialer(peer);
 
     private bool IsBlocked(in NodeEndpoint peer) =>
-        _blocked.TryGetValue(peer, out var since) && options.TimeProvider.GetElapsedTime(since) < BlockedPortLifetime;
+        _blocked.TryGetValue(peer, out var since) && options.TimeProvider.Since(since) < BlockedPortLifetime;
 
     private void MarkBlocked(in NodeEndpoint peer)
     {
@@ -37,7 +37,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
             _blocked.Clear();
         }
 
-        _blocked[peer] = options.TimeProvider.GetTimestamp();
+        _blocked[peer] = options.TimeProvider.GetTicks();
     }
 
     private async ValueTask<IByteLink> OpenAsync(NodeEndpoint peer, CancellationToken cancellationToken)

@@ -198,7 +198,7 @@ internal sealed class StreamConnection : ITransportConnection
             var link = await _opening.OpenAsync(linked.Token).ConfigureAwait(false);
             RemoteEndpoint = link.RemoteEndpoint;
             RemoteNode = link.RemoteNode;
-            var now = _options.TimeProvider.GetTimestamp();
+            var now = _options.TimeProvider.GetTicks();
             Volatile.Write(ref _openedAt, now);
             Volatile.Write(ref _lastActivityAt, now);
             (IsAccepted ? ref _counters.ConnectionsAccepted : ref _counters.ConnectionsDialled).Add();
@@ -266,7 +266,7 @@ internal sealed class StreamConnection : ITransportConnection
             Volatile.Write(ref _isHandlingFrame, true);
             Volatile.Write(ref _hasReceivedFrame, true);
             await _sink.OnFrameAsync(this, packet, _stop.Token).ConfigureAwait(false);
-            Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTimestamp());
+            Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTicks());
             Volatile.Write(ref _isHandlingFrame, false);
         }
     }
@@ -284,11 +284,11 @@ internal sealed class StreamConnection : ITransportConnection
                     break;
                 }
 
-                Volatile.Write(ref _writingSince, _options.TimeProvider.GetTimestamp());
+                Volatile.Write(ref _writingSince, _options.TimeProvider.GetTicks());
                 await link.SendAsync(batch, _stop.Token).ConfigureAwait(false);
                 CountSentFrames(batch.Span);
                 _queue.Release();
-                Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTimestamp());
+                Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTicks());
                 Volatile.Write(ref _writingSince, Never);
                 if (_queue.ShouldWriterYield())
                 {
@@ -317,7 +317,7 @@ internal sealed class StreamConnection : ITransportConnection
 
         await _queue.YieldAsync().ConfigureAwait(false); // the upper layer, which is called below, must not run inside Flush
         Volatile.Write(ref _writingSince, Never);
-        Volatile.Write(ref _shutDownAt, _options.TimeProvider.GetTimestamp());
+        Volatile.Write(ref _shutDownAt, _options.TimeProvider.GetTicks());
         ReportUnsent(); // without waiting for the reader, which can be busy for a long time
     }
 
@@ -347,6 +347,6 @@ internal sealed class StreamConnection : ITransportConnection
     private bool HasExpired(ref long since, TimeSpan timeout)
     {
         var start = Volatile.Read(ref since);
-        return start != Never && _options.TimeProvider.GetElapsedTime(start) > timeout;
+        return start != Never && _options.TimeProvider.Since(start) > timeout;
     }
 }

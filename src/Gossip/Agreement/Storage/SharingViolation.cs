@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -22,14 +24,14 @@ internal static class SharingViolation
     /// <summary>Retries an operation for up to three seconds while another process uses the file.</summary>
     public static async Task<T> RetryAsync<T>(Func<T> open, TimeProvider time, CancellationToken cancellationToken, bool? isWindows = null)
     {
-        var startedAt = time.GetTimestamp();
+        var startedAt = time.GetTicks();
         while (true)
         {
             try
             {
                 return open();
             }
-            catch (TableStoreException e) when ((isWindows ?? OperatingSystem.IsWindows()) && IsCauseOf(e) && time.GetElapsedTime(startedAt) < RetryTimeout)
+            catch (TableStoreException e) when ((isWindows ?? OperatingSystem.IsWindows()) && IsCauseOf(e) && time.Since(startedAt) < RetryTimeout)
             {
                 await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(false);
             }

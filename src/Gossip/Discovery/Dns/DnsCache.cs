@@ -1,6 +1,6 @@
 namespace Gossip.Discovery;
 
-/// <summary>Caches DNS responses until their TTL expires. Callers pass the current time as the time elapsed since any fixed starting point.</summary>
+/// <summary>Caches DNS responses until their TTL expires. Times are monotonic ticks.</summary>
 internal sealed class DnsCache
 {
     public const int Capacity = 256;
@@ -13,11 +13,11 @@ internal sealed class DnsCache
     /// </summary>
     public static readonly TimeSpan MaxNegativeTtl = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<DnsQuestion, (DnsResponse Response, TimeSpan Until)> _entries = [];
+    private readonly Dictionary<DnsQuestion, (DnsResponse Response, long Until)> _entries = [];
 
     public int Count => _entries.Count;
 
-    public DnsResponse? Find(in DnsQuestion question, TimeSpan now)
+    public DnsResponse? Find(in DnsQuestion question, long now)
     {
         if (!_entries.TryGetValue(question, out var entry))
         {
@@ -33,7 +33,7 @@ internal sealed class DnsCache
         return null;
     }
 
-    public void Add(DnsResponse response, TimeSpan now)
+    public void Add(DnsResponse response, long now)
     {
         var ttl = TtlOf(response);
         if (ttl <= TimeSpan.Zero)
@@ -46,7 +46,7 @@ internal sealed class DnsCache
             _entries.Remove(_entries.MinBy(static entry => entry.Value.Until).Key);
         }
 
-        _entries[response.Question] = (response, now + ttl);
+        _entries[response.Question] = (response, now + ttl.Ticks);
     }
 
     /// <summary>

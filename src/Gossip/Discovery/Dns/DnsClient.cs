@@ -22,7 +22,6 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     private readonly Lock _gate = new();
     private readonly DnsCache _cache = new();
     private readonly SeededRandom _random = new(randomSeed);
-    private readonly long _start = time.GetTimestamp();
 
     /// <summary>Resolves an SRV name to its targets, in the order in which to try them.</summary>
     /// <exception cref="LookupException">The service does not exist, or no server answered.</exception>
@@ -110,7 +109,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     {
         lock (_gate)
         {
-            if (_cache.Find(question, Now()) is { } cached)
+            if (_cache.Find(question, time.GetTicks()) is { } cached)
             {
                 return cached;
             }
@@ -125,7 +124,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
 
         lock (_gate)
         {
-            _cache.Add(response, Now());
+            _cache.Add(response, time.GetTicks());
         }
 
         return response;
@@ -139,6 +138,4 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
         RandomNumberGenerator.Fill(bytes);
         return BinaryPrimitives.ReadUInt16LittleEndian(bytes);
     }
-
-    private TimeSpan Now() => time.GetElapsedTime(_start);
 }

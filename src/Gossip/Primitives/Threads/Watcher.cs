@@ -17,7 +17,6 @@ internal static class Watcher
     private static readonly long MaxWait = TimeSpan.FromMinutes(30).Ticks;
 
     private static readonly object Gate = new(); // an object, because Close waits on it
-    private static readonly PumpClock Clock = new(TimeProvider.System);
     private static readonly Dictionary<IThreadPoolWorkItem, long> Alarms = [];
     private static readonly Dictionary<Socket, Action> Guards = [];
     private static readonly Dictionary<Socket, Action> Reads = [];
@@ -40,7 +39,7 @@ internal static class Watcher
             }
             else
             {
-                WakeBy(Alarms[item] = Clock.Ticks + delay.Ticks);
+                WakeBy(Alarms[item] = TimeProvider.System.GetTicks() + delay.Ticks);
             }
         }
     }
@@ -104,7 +103,7 @@ internal static class Watcher
             lock (Gate)
             {
                 _wakeAt = 0;
-                var now = Clock.Ticks;
+                var now = TimeProvider.System.GetTicks();
                 Report(bell, readable, writable, failed, now);
                 CloseSockets();
                 _wakeAt = Math.Min(FireAlarms(now), now < _guardAt ? _guardAt : long.MaxValue);

@@ -7,12 +7,12 @@ namespace Gossip.Primitives;
 /// <param name="countsSleep">Whether to read the <see cref="BootClock"/> too. A clock other than the system's remains the only source of time.</param>
 internal sealed class PumpClock(TimeProvider time, bool countsSleep = false)
 {
-    private readonly long _started = time.GetTimestamp();
+    private readonly long _started = time.GetTicks();
     private ulong _latestWall;
 
     public Moment Now => new(Ticks, WallMicros(), countsSleep && ReferenceEquals(time, TimeProvider.System) ? BootClock.Ticks : 0);
 
-    public long Ticks => time.GetElapsedTime(_started).Ticks;
+    public long Ticks => time.GetTicks() - _started;
 
     /// <summary>Converts a value of <see cref="Ticks"/> to wall time.</summary>
     public DateTimeOffset ToWallTime(long ticks) => time.GetUtcNow() - TimeSpan.FromTicks(Ticks - ticks);

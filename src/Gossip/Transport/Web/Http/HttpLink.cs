@@ -137,14 +137,14 @@ internal sealed class HttpLink : IByteLink
 
     private async Task<HttpSegment> SendWithRetryAsync(HttpSegment segment, CancellationToken cancellationToken)
     {
-        var start = _time.GetTimestamp();
+        var start = _time.GetTicks();
         for (var delay = InitialRetryDelay; ; delay = 2 * delay < MaxRetryDelay ? 2 * delay : MaxRetryDelay)
         {
             try
             {
                 return await _exchange.SendAsync(segment, cancellationToken).ConfigureAwait(false);
             }
-            catch (IOException error) when (IsTransient(error) && _time.GetElapsedTime(start) < HttpTiming.SessionTimeout)
+            catch (IOException error) when (IsTransient(error) && _time.Since(start) < HttpTiming.SessionTimeout)
             {
                 await Task.Delay(delay, _time, cancellationToken).ConfigureAwait(false);
             }
