@@ -144,7 +144,7 @@ internal sealed class LaneEngine
     /// </summary>
     public bool OnHeader(in LaneHeader header, int size, TimeSpan now)
     {
-        if (IsClosed)
+        if (IsClosed || header.RefusesTarget)
         {
             return false;
         }

@@ -100,6 +100,12 @@ internal struct LaneHeader
     /// <summary>Whether the packet's sender refuses <see cref="AckedLane"/>, because it has forgotten that lane or has restarted.</summary>
     public bool IsRefusal { readonly get => _isRefusal; init => _isRefusal = value; }
 
+    /// <summary>
+    /// Whether the packet only refuses one that was for another node or generation. It belongs to no lane of its sender, so its <see cref="Lane"/> means
+    /// nothing. A receiver that took that number for the sender's lane would ignore the sender's real lanes, if their numbers are lower.
+    /// </summary>
+    public readonly bool RefusesTarget => IsRefusal && Stamp == 0 && !IsAckRequested;
+
     public static bool TryRead(ReadOnlySpan<byte> source, out LaneHeader header)
     {
         header = default;

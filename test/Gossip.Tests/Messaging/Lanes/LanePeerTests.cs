@@ -75,15 +75,51 @@ public class LanePeerTests
         var later = cluster.Restart(earlier);
         cluster.Publish();
         using var handler = later.Messages.Handle(Type, static (_, _) => default);
-        var packet = new byte[LaneFrame.HeaderRoom];
-        ((INodeContext)earlier).Header().Write(packet);
-        var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
-        new LaneHeader { Target = a.Self, Lane = 1, AckedLane = 1, Acked = 1, IsRefusal = true }.Write(ref writer);
 
-        cluster.Network.Send(earlier, a.LocalEndpoint, packet.AsSpan(0, PacketHeader.Size + writer.Position), isFrame: true);
+        Send(earlier, a, new LaneHeader { Target = a.Self, Lane = 1, AckedLane = 1, Acked = 1, IsRefusal = true });
         var result = await cluster.Run(a.Messages.SendAsync(Target.Node(later.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
 
         Assert.Equal(SendOutcome.Handled, Assert.Single(result.Targets).Outcome);
+    }
+
+    /// <summary>Earlier versions put the number of the refused lane into the field for their own lane.</summary>
+    [Fact]
+    public async Task Restarted_node_is_heard_after_it_refused_a_lane_with_a_high_number()
+    {
+        var cluster = TestCluster.Of(2);
+        var (a, later) = (cluster.Nodes[0], cluster.Restart(cluster.Nodes[1]));
+        cluster.Publish();
+        using var handler = a.Messages.Handle(Type, static (_, _) => default);
+
+        Send(later, a, new LaneHeader { Target = a.Self, Lane = 5, AckedLane = 5, Acked = 1, IsRefusal = true });
+        var result = await cluster.Run(later.Messages.SendAsync(Target.Node(a.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
+
+        Assert.Equal(SendOutcome.Handled, Assert.Single(result.Targets).Outcome);
+    }
+
+    /// <summary>Earlier versions take the lane number of a refusal for a lane of its sender, and then ignore lower ones.</summary>
+    [Fact]
+    public void Refusal_of_an_earlier_generation_has_the_lowest_lane_number()
+    {
+        var cluster = TestCluster.Of(2);
+        var (a, earlier) = (cluster.Nodes[0], cluster.Nodes[1]);
+        var later = cluster.Restart(earlier);
+        Send(a, later, new LaneHeader { Target = earlier.Self, Lane = 5, Number = 3, Stamp = 3 });
+        LaneHeader refusal = default;
+        cluster.Network.Cut = (_, _, packet) => new WireReader(packet.AsSpan(PacketHeader.Size)) is var reader && reader.Next() && LaneHeader.TryRead(reader.Bytes, out refusal);
+
+        cluster.Network.Step();
+
+        Assert.Equal((true, 1UL, 5UL, 3UL), (refusal.RefusesTarget, refusal.Lane, refusal.AckedLane, refusal.Acked));
+    }
+
+    private static void Send(TestNode from, TestNode to, LaneHeader header)
+    {
+        var packet = new byte[LaneFrame.HeaderRoom];
+        ((INodeContext)from).Header().Write(packet);
+        var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
+        header.Write(ref writer);
+        from.Cluster.Network.Send(from, to.LocalEndpoint, packet.AsSpan(0, PacketHeader.Size + writer.Position), isFrame: true);
     }
 
     private static LaneTable TableOf(TestNode node, MessagingOptions? options = null) =>

@@ -231,7 +231,9 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         Span<byte> packet = stackalloc byte[LaneFrame.HeaderRoom];
         host.Header().Write(packet);
         var writer = new WireWriter(packet[PacketHeader.Size..]);
-        new LaneHeader { Target = origin.Sender, Lane = lane.Lane, AckedLane = lane.Lane, Acked = lane.Number, IsRefusal = true }.Write(ref writer);
+
+        // The lowest lane number, for nodes that do not check RefusesTarget.
+        new LaneHeader { Target = origin.Sender, Lane = 1, AckedLane = lane.Lane, Acked = lane.Number, IsRefusal = true }.Write(ref writer);
         origin.Connection!.TrySend(packet[..(PacketHeader.Size + writer.Position)]);
     }
 
