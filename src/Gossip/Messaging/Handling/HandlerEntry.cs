@@ -43,12 +43,11 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     public object? KeyOf(MessageContext context, object? boxedSender) => options.Ordering.KeyOf(context, boxedSender);
 
     /// <summary>
-    /// Passes a message through the gate of its ordering key, and then through the handler's own gate. <paramref name="from"/> is the gate to start at.
-    /// Returns false when the message must wait at a gate.
+    /// Passes a message through the gate of its ordering key, and then through the handler's own gate. Returns false when it must wait at a gate.
     /// </summary>
-    public bool TryEnterGates(in InboundMessage message, HandlerStage from = HandlerStage.Key)
+    public bool TryEnterGates(in InboundMessage message)
     {
-        if (from == HandlerStage.Key && message.Key is { } key)
+        if (message.Key is { } key)
         {
             if (!_gatesByKey.TryGetValue(key, out var gate))
             {
@@ -61,7 +60,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
             }
         }
 
-        return _concurrencyGate is null || _concurrencyGate.TryEnter(message);
+        return _concurrencyGate?.TryEnter(message) != false;
     }
 
     /// <summary>
@@ -82,7 +81,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
 
         if (gate.Leave(out next))
         {
-            if (TryEnterGates(next, HandlerStage.Handler))
+            if (_concurrencyGate?.TryEnter(next) != false)
             {
                 passed.Enqueue(next);
             }
@@ -111,11 +110,4 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>Removes and returns the messages that wait at a gate.</summary>
     public IEnumerable<InboundMessage> TakeWaitingAtGates() =>
         [.. _gatesByKey.Values.SelectMany(static gate => gate.Clear()), .. _concurrencyGate?.Clear() ?? []];
-}
-
-/// <summary>The gates that a message passes, in order: the gate of its ordering key, then the gate of the handler's concurrency limit.</summary>
-internal enum HandlerStage
-{
-    Key,
-    Handler,
 }

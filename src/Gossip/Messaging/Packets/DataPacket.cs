@@ -10,8 +10,17 @@ internal static class DataPacket
 
     public static int WriteEnvelope(Span<byte> packet, in PacketHeader header, in DeliveryAddress address, ReadOnlySpan<byte> body)
     {
-        var start = Begin(packet, header);
-        return start + AppendEnvelope(packet[start..], address, body);
+        // The length is known before the body is written, so a large body need not be moved to make room for its length.
+        Span<byte> prefix = stackalloc byte[DeliveryAddress.MaxSize];
+        var prefixWriter = new WireWriter(prefix);
+        address.Write(ref prefixWriter);
+
+        var writer = new WireWriter(packet[Begin(packet, header)..]);
+        writer.Key((int)MessageKind.Envelope, WireType.Bytes);
+        writer.Varint((ulong)(prefixWriter.Position + body.Length));
+        writer.Raw(prefixWriter.Written);
+        writer.Raw(body);
+        return PacketHeader.Size + writer.Position;
     }
 
     /// <summary>Writes the packet header. Returns the position of the first message.</summary>
@@ -19,22 +28,6 @@ internal static class DataPacket
     {
         header.Write(packet);
         return PacketHeader.Size;
-    }
-
-    /// <summary>Appends a message to a packet. Returns the number of bytes written.</summary>
-    public static int AppendEnvelope(Span<byte> destination, in DeliveryAddress address, ReadOnlySpan<byte> body)
-    {
-        // The length is known before the body is written, so a large body need not be moved to make room for its length.
-        Span<byte> prefix = stackalloc byte[DeliveryAddress.MaxSize];
-        var prefixWriter = new WireWriter(prefix);
-        address.Write(ref prefixWriter);
-
-        var writer = new WireWriter(destination);
-        writer.Key((int)MessageKind.Envelope, WireType.Bytes);
-        writer.Varint((ulong)(prefixWriter.Position + body.Length));
-        writer.Raw(prefixWriter.Written);
-        writer.Raw(body);
-        return writer.Position;
     }
 
     public static int WriteAnswer(Span<byte> packet, in PacketHeader header, MessageKind kind, in DeliveryAddress address, in Answer answer)

@@ -85,7 +85,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
                 cancellationToken).ConfigureAwait(false);
             if (target != to)
             {
-                return new Answer(SendOutcome.Left, "the member left, died or restarted");
+                return Answer.MemberLeft;
             }
 
             if (answer is { Outcome: SendOutcome.Handled })

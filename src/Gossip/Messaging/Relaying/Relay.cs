@@ -44,7 +44,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
             return false;
         }
 
-        return TrySend(member, MessageKind.Relay, target, packet);
+        return TrySend(connection: null, member, MessageKind.Relay, target, packet);
     }
 
     /// <summary>Handles a received relay packet. The packet is dropped unless its sender is a member. Even then, its content is untrusted.</summary>
@@ -63,7 +63,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
             case MessageKind.Relay when origin == header.Sender:
                 if (!TryForward(frame))
                 {
-                    _ = TrySend(connection, MessageKind.Returned, frame.Target, frame.Packet);
+                    _ = TrySend(connection, to: null, MessageKind.Returned, frame.Target, frame.Packet);
                 }
 
                 break;
@@ -96,13 +96,13 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         }
         else if (kind == MessageKind.Relayed && host.View.Find(frame.Header.Sender.Id) is { IsPresent: true } origin)
         {
-            _ = TrySend(origin, MessageKind.Returned, frame.Target, frame.Packet);
+            _ = TrySend(connection: null, origin, MessageKind.Returned, frame.Target, frame.Packet);
         }
     }
 
     /// <summary>Sends an answer through the member that relayed the message.</summary>
     public bool TrySend(ITransportConnection connection, NodeInstance target, ReadOnlySpan<byte> packet) =>
-        TrySend(connection, MessageKind.Relay, target, packet);
+        TrySend(connection, to: null, MessageKind.Relay, target, packet);
 
     /// <summary>Gets the target of a packet that belongs to reliable messaging. Returns null for other packets, which are not relayed.</summary>
     private static NodeInstance? TargetOf(ReadOnlySpan<byte> packet)
@@ -128,7 +128,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
     private bool TryForward(in RelayFrame frame)
     {
         if (frame.Target == host.Self || !IsPresent(frame.Target) || !TryTakeBudget(frame.Packet.Length)
-            || !TrySend(host.View.Find(frame.Target.Id)!, MessageKind.Relayed, frame.Target, frame.Packet))
+            || !TrySend(connection: null, host.View.Find(frame.Target.Id)!, MessageKind.Relayed, frame.Target, frame.Packet))
         {
             return false;
         }
@@ -179,37 +179,23 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         _routes[member] = relayId;
     }
 
-    private bool TrySend(ClusterMember to, MessageKind kind, NodeInstance target, ReadOnlySpan<byte> packet)
+    /// <summary>Wraps a packet, and sends it on a connection, or else to a member. Returns false if it would not fit in a frame.</summary>
+    private bool TrySend(ITransportConnection? connection, ClusterMember? to, MessageKind kind, NodeInstance target, ReadOnlySpan<byte> packet)
     {
-        var buffer = Wrap(kind, target, packet, out var size);
-        try
+        if (packet.Length + RelayFrame.Overhead > MessageLimits.MaxFrameSize)
         {
-            return size > 0 && host.Transport.TrySendFrame(to.Endpoint, buffer.AsSpan(0, size));
+            return false;
         }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
 
-    private bool TrySend(ITransportConnection connection, MessageKind kind, NodeInstance target, ReadOnlySpan<byte> packet)
-    {
-        var buffer = Wrap(kind, target, packet, out var size);
-        try
-        {
-            return size > 0 && connection.TrySend(buffer.AsSpan(0, size));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
-
-    /// <summary>Wraps a packet into a relay packet. Sets <paramref name="size"/> to 0 if the result would not fit in a frame.</summary>
-    private byte[] Wrap(MessageKind kind, NodeInstance target, ReadOnlySpan<byte> packet, out int size)
-    {
         var buffer = ArrayPool<byte>.Shared.Rent(packet.Length + RelayFrame.Overhead);
-        size = packet.Length + RelayFrame.Overhead <= MessageLimits.MaxFrameSize ? RelayFrame.Write(buffer, host.Header(), kind, target, packet) : 0;
-        return buffer;
+        try
+        {
+            var wrapped = buffer.AsSpan(0, RelayFrame.Write(buffer, host.Header(), kind, target, packet));
+            return connection?.TrySend(wrapped) ?? host.Transport.TrySendFrame(to!.Endpoint, wrapped);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 }
