@@ -14,6 +14,11 @@ internal sealed class Layout
         Type = type;
         for (var owner = type; owner is { SpecialType: SpecialType.None }; owner = owner.BaseType)
         {
+            if (owner.Has("IsWellFormed") && (source.Contains('.') || !SymbolEqualityComparer.Default.Equals(owner, type)))
+            {
+                throw new NotSupportedException($"{owner.Name}.IsWellFormed would not be called. Move it from the inlined or base type to the message.");
+            }
+
             foreach (var property in owner.GetMembers().OfType<IPropertySymbol>())
             {
                 // The attributes of a positional record are on the parameters of its constructor.

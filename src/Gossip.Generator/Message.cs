@@ -66,8 +66,7 @@ internal sealed class Message
     public List<Field> Slots { get; }
 
     /// <summary>The parameters that the caller supplies for hand-written readers.</summary>
-    public IEnumerable<IParameterSymbol> Context =>
-        Slots.SelectMany(static slot => slot.Context).GroupBy(static item => item.Name, StringComparer.Ordinal).Select(static same => same.First());
+    public IEnumerable<IParameterSymbol> Context => Slots.SelectMany(static slot => slot.Context).DistinctByName();
 
     private static Field Merge(IGrouping<int, Field> same) => same.FirstOrDefault(field => field.Signature != same.First().Signature) is { } other
         ? throw new NotSupportedException($"{same.First().Name} and {other.Name} share the number {same.Key}, but differ in their type or limits.")

@@ -9,6 +9,9 @@ internal static class Symbols
 
     public static bool Has(this ITypeSymbol type, string member) => !type.GetMembers(member).IsEmpty;
 
+    public static IEnumerable<IParameterSymbol> DistinctByName(this IEnumerable<IParameterSymbol> parameters) =>
+        parameters.GroupBy(static parameter => parameter.Name, StringComparer.Ordinal).Select(static same => same.First());
+
     public static IEnumerable<AttributeData> Attributes(this ISymbol symbol, string name) => symbol.GetAttributes().Where(attribute =>
         attribute.AttributeClass is { ContainingNamespace.Name: "Wire" } type && type.Name == name + nameof(Attribute));
 

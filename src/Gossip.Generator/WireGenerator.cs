@@ -5,9 +5,8 @@ namespace Gossip.Generator;
 
 /// <summary>Adds <c>Write</c> and <c>TryRead</c> to each type with <c>[WireMessage]</c>. src/Gossip/Wire/Declarations.cs describes the attributes.</summary>
 [Generator(LanguageNames.CSharp)]
-public sealed class WireGenerator : IIncrementalGenerator
+internal sealed class WireGenerator : IIncrementalGenerator
 {
-    /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         // The pipeline holds only strings, so the compiler keeps the files whose text is unchanged.

@@ -8,7 +8,7 @@ internal static class WriterCode
     public static void Add(Code code, Message message)
     {
         var (key, keyArgument) = message.Key is { } field ? ($"{field.Type.FullName()} key, ", "key, ") : ("", "");
-        var extras = message.Slots.SelectMany(Extras).ToList();
+        var extras = message.Slots.SelectMany(Extras).DistinctByName().ToList();
         var parameters = $"{key}{message.Type.FullName()} value{string.Concat(extras.Select(static item => $", {item.Type.FullName()} {item.Name}"))}";
         code.Open($"internal static void Write(ref WireWriter writer, {parameters})");
         if (message.Kind is null)

@@ -12,7 +12,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
     public IRegisterState Empty { get; } = CoordinationState.Empty with { LocalLeaseTime = leaseTime };
 
     public static byte[] Encode(CoordinationState state) =>
-        WireEncoding.Encode(SavedCoordination.Of(state), SavedCoordination.Write, state.Bytes + state.Store.Log.Bytes + SizeHintMargin);
+        WireEncoding.Encode(state, SavedCoordination.Write, state.Bytes + state.Store.Log.Bytes + SizeHintMargin);
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {

@@ -14,23 +14,38 @@ internal readonly partial record struct SavedCoordination(
     [Field(6)] ImmutableSortedDictionary<string, LockState> Locks,
     [Field(7)] IReadOnlyCollection<StoredEntry> Entries,
     [Field(8)] long LogStart,
-    [Field(9)] IEnumerable<SavedChange> Changes,
+    [Field(9)] IEnumerable<(bool IsCurrent, StoredChange Change)> Changes,
     ReadOnlyMemory<byte> Unknown)
 {
-    public static SavedCoordination Of(CoordinationState state)
+    /// <summary>Writes a state. Its entries and changes are taken directly from the store, without a copy.</summary>
+    public static void Write(ref WireWriter writer, CoordinationState state)
     {
-        var (locks, store, logStart) = (state.Locks, state.Store, state.Store.Log.StartVersion);
-        var changes = store.Log.All.Select(change => change.Entry is { } entry && store.Find(entry.Key)?.Version == entry.Version
-            ? new SavedChange(change.Version, change.Key, Entry: null, IsCurrent: true, change.Unknown)
-            : new SavedChange(change.Version, change.Key, change.Entry, IsCurrent: false, change.Unknown));
-        return new SavedCoordination(
-            state.Version, state.Clock, state.Pause, state.LongestLease, locks.Leases, locks.Locks, store.Entries, logStart, changes, state.Unknown);
+        var (locks, logStart) = (state.Locks, state.Store.Log.StartVersion);
+        SavedCoordination saved = new(state.Version, state.Clock, state.Pause, state.LongestLease, locks.Leases, locks.Locks, [], logStart, [], state.Unknown);
+        Write(ref writer, saved, state.Store);
     }
 
     /// <summary>Builds the state. Returns null if the parts contradict each other.</summary>
     public CoordinationState? Restore() => RestoreLocks() is { } locks && RestoreStore() is { } store
         ? new() { Version = Version, Clock = Clock, Pause = Pause, LongestLease = LongestLease, Locks = locks, Store = store, Unknown = Unknown }
         : null;
+
+    private static void WriteEntries(ref WireWriter writer, int field, IEnumerable<StoredEntry> _, StoreEntries store)
+    {
+        foreach (var entry in store.Entries)
+        {
+            StoredEntry.Write(ref writer, field, entry);
+        }
+    }
+
+    private static void WriteChanges(ref WireWriter writer, int field, IEnumerable<(bool, StoredChange)> _, StoreEntries store)
+    {
+        foreach (var change in store.Log.All)
+        {
+            var isCurrent = change.Entry is { } entry && store.Entries.TryGetValue(entry, out var current) && current.Version == entry.Version;
+            StoredChange.Write(ref writer, field, isCurrent, isCurrent ? change with { Entry = null } : change);
+        }
+    }
 
     /// <summary>Returns null if a request refers to an unknown lease, or if two requests of a lease have the same number.</summary>
     private LockTable? RestoreLocks()
@@ -74,9 +89,8 @@ internal readonly partial record struct SavedCoordination(
             return null;
         }
 
-        var changes = Changes.Select(item =>
-            new StoredChange(item.Version, item.Key, item.IsCurrent ? entries.GetValueOrDefault(item.Key) : item.Entry) { Unknown = item.Unknown });
-        var log = changes.ToImmutableList();
+        var log = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = entries.GetValueOrDefault(item.Change.Key) } : item.Change)
+            .ToImmutableList();
         return StoreEntries.Empty with
         {
             Entries = Entries.ToImmutableSortedSet(StoredEntry.ByKey),
@@ -84,7 +98,7 @@ internal readonly partial record struct SavedCoordination(
                 .Select(static entry => new EntryIndexKey(entry.Expires.Ticks, entry.Key))],
             Bound = [.. Entries.Where(static entry => entry.BoundTo > 0).Select(static entry => new EntryIndexKey(entry.BoundTo, entry.Key))],
             Bytes = Entries.Sum(StoreEntries.SizeOf),
-            Log = new ChangeLog(LogStart, log, log.Sum(ChangeLog.SizeOf) + Changes.Sum(static item => item.Entry?.Value.Length ?? 0)),
+            Log = new ChangeLog(LogStart, log, log.Sum(ChangeLog.SizeOf) + Changes.Sum(static item => item.Change.Entry?.Value.Length ?? 0)),
         };
     }
 }

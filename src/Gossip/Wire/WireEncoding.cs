@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Gossip.Wire;
 
 internal delegate void WireBody<in T>(ref WireWriter writer, T item);
@@ -14,6 +16,8 @@ internal static class WireEncoding
 
     private const int GrowthFactor = 2;
 
+    /// <remarks>The first buffer is not cleared, so <paramref name="write"/> must leave no gap (<see cref="WireWriter.Skip"/>).</remarks>
+    [SkipLocalsInit]
     public static byte[] Encode<T>(T item, WireBody<T> write, int sizeHint = InitialSize)
     {
         if (sizeHint <= InitialSize)

@@ -36,6 +36,21 @@ public class DeclaredFormatTests
         Assert.Equal((samples, mutants), (DeclaredFormat.Hash(format.Samples(200)), DeclaredFormat.Hash(format.Mutants(2000))));
     }
 
+    /// <summary>Released versions read conditions and edits with one reader. A voter that refused these bytes would compute another value than they do.</summary>
+    [Theory]
+    [InlineData("2001", true)]
+    [InlineData("2a0100", true)]
+    [InlineData("30ffffffffffffffffff01", true)]
+    [InlineData("38ffffffffffffffffff01", true)]
+    [InlineData("2801", false)]
+    [InlineData("4001", false)]
+    public void Condition_may_have_only_the_further_fields_of_an_edit(string field, bool isAccepted)
+    {
+        var condition = Convert.FromHexString("0801120161" + field);
+
+        Assert.Equal(isAccepted, OperationFormat.TryRead([0x08, 7, 0x72, (byte)condition.Length, .. condition], out _));
+    }
+
     [Fact]
     public void Internal_operation_with_a_malformed_header_is_still_internal()
     {

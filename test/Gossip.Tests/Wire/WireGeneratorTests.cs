@@ -17,6 +17,7 @@ public class WireGeneratorTests
     [InlineData("[WireMessage] partial record M([Field(1)] string A);", "the text A needs MaxBytes")]
     [InlineData("[WireMessage] partial record M([Field(1)] double A);", "A has the type Double")]
     [InlineData("[WireMessage] partial record M([Field(1)] M? A);", "M contains itself")]
+    [InlineData("[WireMessage] partial record M([Inline] A A); record A { bool IsWellFormed() => false; }", "A.IsWellFormed would not be called")]
     [InlineData(Kinds + "record A : M;", "A needs [WireKind]")]
     [InlineData(Kinds + "[WireKind(1)] record A : M; [WireKind(1)] record B : M;", "two derived types of M have the kind 1")]
     [InlineData(Kinds + "[WireKind(1)] record A([Field(2)] long X) : M; [WireKind(2)] record B([Field(2, Max = 5)] long Y) : M;", "X and Y share the number 2")]

@@ -53,8 +53,14 @@ internal sealed class Sessions
             return None;
         }
 
-        var all = None._sessions.SetItems(sessions);
-        return new Sessions(all, all.Sum(static session => session.Value.Bytes));
+        var (all, bytes) = (None._sessions.ToBuilder(), 0);
+        foreach (var (id, session) in sessions)
+        {
+            bytes += session.Bytes - (all.GetValueOrDefault(id)?.Bytes ?? 0);
+            all[id] = session;
+        }
+
+        return new Sessions(all.ToImmutable(), bytes);
     }
 
     public bool Contains(NodeInstance session) => _sessions.ContainsKey(session);

@@ -38,22 +38,11 @@ internal sealed partial record StoredEntry(
 /// <param name="Version">The version of the store after the change.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Entry">The entry after the change; null when it was removed.</param>
-internal sealed record StoredChange(long Version, string Key, StoredEntry? Entry)
+/// <remarks>The encoded change has no entry if that entry is current (still in the store), because the store's entries are encoded separately.</remarks>
+[WireMessage(KeepsUnknown = true, Order = [1, 2, 4, 3]), KeyField(4, typeof(bool), Name = "IsCurrent")]
+internal sealed partial record StoredChange(
+    [Field(1)] long Version, [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes)] string Key, [Field(3)] StoredEntry? Entry)
 {
     /// <summary>Encoded fields that only newer library versions understand. They are written back unchanged.</summary>
     public ReadOnlyMemory<byte> Unknown { get; init; }
 }
-
-/// <summary>A change of an entry, in the encoded state.</summary>
-/// <param name="Version">The version of the store after the change.</param>
-/// <param name="Key">The key.</param>
-/// <param name="Entry">The entry after the change; null when it was removed, or is current.</param>
-/// <param name="IsCurrent">Whether the entry is still in the store. It is then omitted here, because the store's entries are encoded separately.</param>
-/// <param name="Unknown">Encoded fields that only newer library versions understand.</param>
-[WireMessage(KeepsUnknown = true, Order = [1, 2, 4, 3])]
-internal readonly partial record struct SavedChange(
-    [Field(1)] long Version,
-    [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes)] string Key,
-    [Field(3)] StoredEntry? Entry,
-    [Field(4)] bool IsCurrent,
-    ReadOnlyMemory<byte> Unknown);

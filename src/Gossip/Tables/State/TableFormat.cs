@@ -29,15 +29,9 @@ internal sealed class TableFormat : IRegisterFormat
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {
-        if (TableState.TryRead(bytes, out var read)
-            && read.Rows.Sum(static row => (long)TableState.SizeOf(row.Key, row.Value.Value)) is <= TableLimits.MaxBytes and var size)
-        {
-            state = new TableState { Version = read.Version, Rows = read.Rows, SizeInBytes = (int)size, Unknown = read.Unknown };
-            return true;
-        }
-
-        state = TableState.Empty;
-        return false;
+        var good = TableState.TryRead(bytes, out var table);
+        state = good ? table : TableState.Empty;
+        return good;
     }
 }
 

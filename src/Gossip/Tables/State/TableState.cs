@@ -28,7 +28,6 @@ internal sealed partial class TableState : IRegisterState
     [Inline]
     public TableVersion Version { get; init; }
 
-    [Field(4)]
     public required ImmutableSortedDictionary<string, StoredRow> Rows { get; init; }
 
     /// <summary>The size of the rows in bytes, as <see cref="TableLimits.MaxBytes"/> counts it.</summary>
@@ -39,6 +38,23 @@ internal sealed partial class TableState : IRegisterState
 
     /// <summary>The keys of the rows that the latest commits changed. They are not part of the agreed value.</summary>
     public RecentKeys RecentKeys { get => field ??= RecentKeys.CreateEmpty(Version.Stamp); private init; }
+
+    /// <summary>Counts the size of the rows while they are decoded. A repeated key makes the size too large, so that the table is refused.</summary>
+    [Field(4)]
+    private IEnumerable<KeyValuePair<string, StoredRow>> SavedRows
+    {
+        get => Rows;
+        init
+        {
+            var (rows, size) = (Empty.Rows.ToBuilder(), 0L);
+            foreach (var (key, row) in value)
+            {
+                size += rows.TryAdd(key, row) ? SizeOf(key, row.Value) : int.MaxValue;
+            }
+
+            (Rows, SizeInBytes) = (rows.ToImmutable(), int.CreateSaturating(size));
+        }
+    }
 
     public static int SizeOf(string key, ReadOnlyMemory<byte> value) =>
         System.Text.Encoding.UTF8.GetByteCount(key) + value.Length + TableLimits.RowOverhead;
@@ -178,5 +194,16 @@ internal sealed partial class TableState : IRegisterState
             Unknown = Unknown,
             RecentKeys = RecentKeys.Add(changedKeys, stamp),
         };
+    }
+
+    private bool IsWellFormed() => SizeInBytes <= TableLimits.MaxBytes;
+
+    /// <summary>Enumerates the rows as a dictionary. Through the interface, encoding takes a third longer.</summary>
+    private static void WriteSavedRows(ref WireWriter writer, int field, IEnumerable<KeyValuePair<string, StoredRow>> rows)
+    {
+        foreach (var (key, row) in (ImmutableSortedDictionary<string, StoredRow>)rows)
+        {
+            StoredRow.Write(ref writer, field, key, row);
+        }
     }
 }
