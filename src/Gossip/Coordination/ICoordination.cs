@@ -9,9 +9,6 @@ namespace Gossip.Coordination;
 /// </remarks>
 internal interface ICoordination
 {
-    /// <summary>How long this node's locks last after the last confirmed renewal of its lease. One lease covers all of them.</summary>
-    TimeSpan LeaseTime { get; }
-
     /// <summary>Requests a lock, and waits in the lock's queue until this node holds it.</summary>
     /// <param name="name">The name of the lock: 1 to <see cref="CoordinationLimits.MaxNameBytes"/> bytes of UTF-8.</param>
     /// <param name="terms">The sharing rules of the lock.</param>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Node;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.Hosting;
@@ -25,7 +26,7 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             return context.Failed($"The gossip node is {node.State}.");
         }
 
-        if (runtime.FatalError is { } fault)
+        if (node.FatalError is { } fault)
         {
             return context.Failed($"The gossip node cannot recover by itself. Restart the process. {fault.Message}", fault);
         }
@@ -42,7 +43,7 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             ["dead"] = view.InState(MemberState.Dead).Count(),
             ["healthScore"] = score,
         };
-        if (runtime.Table is not null)
+        if (node.TableOrNull is not null)
         {
             var table = await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
             data["tableEpoch"] = table.Epoch;
@@ -60,12 +61,12 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
         }
 
         var summary = string.Create(CultureInfo.InvariantCulture, $"Members present: {present}.");
-        if (present == 1 && !runtime.SeedsAreGuesses)
+        if (present == 1 && !node.Options.GuessesSeeds())
         {
             return HealthCheckResult.Degraded("The node has seeds, but is the only member. See the log for the result of contacting each seed.", data: data);
         }
 
-        return runtime.StoreError is { } storeError ? HealthCheckResult.Degraded($"This node cannot vote. {storeError.Message}", storeError, data)
+        return node.StoreError is { } storeError ? HealthCheckResult.Degraded($"This node cannot vote. {storeError.Message}", storeError, data)
             : score >= DegradedHealthScore
             ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
             : HealthCheckResult.Healthy(summary, data);

@@ -39,7 +39,7 @@ public sealed partial class GossipMessaging
     private bool? TryPostDirect(NodeId to, int type, in MessagePayload payload)
     {
         ThrowIfStopping();
-        return _sender.TryPost(to, type, payload, PostOptions, hasMiddlewareOrMetrics: !_outbound.IsEmpty || _host.Instruments is { IsEnabled: true });
+        return _sender.TryPost(to, type, payload, PostOptions, hasMiddlewareOrMetrics: !_outbound.IsEmpty || Counters.Instruments is { IsEnabled: true });
     }
 
     private bool PostViaSend(NodeId to, int type, MessagePayload payload)

@@ -31,7 +31,7 @@ public sealed partial class GossipMessaging
         ArgumentNullException.ThrowIfNull(target);
         ThrowIfStopping();
         options ??= SendOptions.Default;
-        return _host.Instruments is { IsEnabled: true } instruments
+        return Counters.Instruments is { IsEnabled: true } instruments
             ? SendMeasuredAsync(instruments, target, type, payload, options, cancellationToken)
             : SendUnmeasuredAsync(target, type, payload, options, cancellationToken);
     }
@@ -79,7 +79,7 @@ public sealed partial class GossipMessaging
     }
 
     private Task<MessagePayload> RequestCoreAsync(NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
-        _host.Instruments is { IsEnabled: true } instruments
+        Counters.Instruments is { IsEnabled: true } instruments
             ? RequestMeasuredAsync(instruments, to, type, payload, options, cancellationToken)
             : RequestUnmeasuredAsync(to, type, payload, options, cancellationToken);
 

@@ -7,7 +7,7 @@ using Gossip.Wire;
 namespace Gossip;
 
 /// <inheritdoc cref="IGossipMessaging"/>
-public sealed partial class GossipMessaging : IGossipMessaging
+public sealed partial class GossipMessaging : IGossipMessaging, INodeService
 {
     /// <summary>
     /// The largest payload of a best-effort message or a publication, in bytes: 4 MiB minus room for headers and framing. Reliable messages, requests
@@ -39,6 +39,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     private readonly PartStore _parts;
     private readonly Relay _relay;
     private readonly BackgroundWorkTracker _backgroundWork = new();
+    private readonly List<IMessagingGuest> _guests = [];
     private volatile bool _stopping;
     private volatile bool _stopped;
 
@@ -47,6 +48,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         options.Validate();
         _host = host;
         _types = types;
+        Counters = new MessagingCounters { Instruments = new MessagingInstruments(host, types) };
         var transmitter = new EnvelopeTransmitter(host);
         var compression = new PayloadCompression(options);
         var formats = new PayloadFormats(types, compression);
@@ -69,11 +71,18 @@ public sealed partial class GossipMessaging : IGossipMessaging
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, _invocation.Stopped);
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
         _sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, parts, maxMessageSize);
-        Topics = new GossipTopics(this, new TopicParts(host, types, options, _pipeline, _outbound, _sender, ThrowIfStopping, _invocation.Stopped));
+        MessagingMetrics.Register(host.Meter, this, Counters);
     }
 
-    /// <summary>The topics of the node.</summary>
-    internal GossipTopics Topics { get; }
+    PacketKind? INodeService.Packets => PacketKind.Data;
+
+    bool INodeService.IsBusy => IsBusy;
+
+    /// <summary>Sends without middleware, for features that are built on messages.</summary>
+    internal MessageSender Sender => _sender;
+
+    /// <summary>Cancelled when messaging has stopped.</summary>
+    internal CancellationToken Stopped => _invocation.Stopped;
 
     /// <summary>The middleware for everything that the node receives.</summary>
     internal InboundPipeline Pipeline => _pipeline;
@@ -82,7 +91,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
 
     internal TimeProvider Time => _host.TimeProvider;
 
-    internal MessagingCounters Counters { get; } = new();
+    internal MessagingCounters Counters { get; }
 
     /// <summary>The number of sent requests and reliable messages that await their outcome. A message to several targets counts once for each target.</summary>
     internal int InFlight => _lanes.Count + _legacySender.Count;
@@ -160,7 +169,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         }
     }
 
-    /// <summary>Handles a broadcast that another node sent through <see cref="IBroadcastLink"/>.</summary>
+    /// <summary>Handles a broadcast that another node sent through <see cref="INodeContext.TryBroadcastAsync"/>.</summary>
     internal void OnBroadcast(NodeInstance origin, ReadOnlySpan<byte> envelope)
     {
         if (!_stopped)
@@ -168,9 +177,6 @@ public sealed partial class GossipMessaging : IGossipMessaging
             _receiver.OnBroadcast(origin, envelope);
         }
     }
-
-    /// <summary>Handles a closed connection.</summary>
-    internal void OnDisconnected(ITransportConnection connection) => _lanes.OnDisconnected(connection);
 
     /// <summary>Handles a frame of kind <see cref="PacketKind.Data"/> that could not be sent.</summary>
     internal void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet)
@@ -225,8 +231,28 @@ public sealed partial class GossipMessaging : IGossipMessaging
         _legacySender.OnViewChanged(view);
         _numbers.OnViewChanged(view);
         _announcer.OnViewChanged(view);
-        Topics.OnViewChanged();
     }
+
+    void INodeService.OnViewChanged(ClusterView view) => OnViewChanged(view);
+
+    void INodeService.OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection) => OnPacket(header, packet, connection);
+
+    void INodeService.OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => OnUndeliverable(to, packet);
+
+    void INodeService.OnBroadcast(NodeInstance origin, ReadOnlySpan<byte> envelope) => OnBroadcast(origin, envelope);
+
+    void INodeService.OnLinkEvent(LinkEvent linkEvent)
+    {
+        if (linkEvent is { Kind: LinkEventKind.Closed, Connection: { } connection })
+        {
+            _lanes.OnDisconnected(connection);
+        }
+    }
+
+    Task INodeService.DrainAsync(CancellationToken deadline) => DrainAsync(deadline);
+
+    /// <summary>Lets a feature stop in step with messaging. Called before the node starts.</summary>
+    internal void AddGuest(IMessagingGuest guest) => _guests.Add(guest);
 
     /// <summary>Adds a handler for any message type number, including the numbers reserved for the library.</summary>
     internal IDisposable AddHandler(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null) =>
@@ -251,7 +277,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         if (HandlerSlot.Current is { } slot)
         {
             _dispatcher.Exclude(slot);
-            Topics.Exclude(slot);
+            _guests.ForEach(guest => guest.Exclude(slot));
         }
     }
 
@@ -262,14 +288,14 @@ public sealed partial class GossipMessaging : IGossipMessaging
     internal async Task DrainAsync(CancellationToken deadline)
     {
         _stopping = true;
-        await Topics.WithdrawClientSubscriptionsAsync(deadline).ConfigureAwait(false);
+        await Task.WhenAll(_guests.Select(guest => guest.WithdrawAsync(deadline))).ConfigureAwait(false);
         _intake.BeginStop();
         _legacyReceiver.RefuseHeld();
         try
         {
             await _lanes.WhenReadersFinished().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
-            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle(), Topics.WhenIdle())
-                .WaitAsync(deadline).ConfigureAwait(false);
+            var guests = Task.WhenAll(_guests.Select(static guest => guest.WhenIdle()));
+            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle(), guests).WaitAsync(deadline).ConfigureAwait(false);
             await _backgroundWork.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
@@ -277,7 +303,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
             _host.Logger.DrainTimedOut(_dispatcher.Running, InFlight);
         }
 
-        Topics.Close();
+        _guests.ForEach(static guest => guest.Close());
         foreach (var message in _libraryDispatcher.Close().Concat(_dispatcher.Close()))
         {
             _invocation.Finish(message, Answer.Refused(Refusal.Stopping));
@@ -312,7 +338,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         }
     }
 
-    private void ThrowIfStopping()
+    internal void ThrowIfStopping()
     {
         if (_stopping)
         {

@@ -1,16 +1,17 @@
 using System.Text;
+using Gossip.Transport;
 
 namespace Gossip.Messaging;
 
 /// <summary>The limits of messages. They are checked before sending, and again before anything received is stored.</summary>
 internal static class MessageLimits
 {
-    public const int MaxFrameSize = 4 << 20;
+    public const int MaxFrameSize = FrameFormat.MaxSize;
 
     /// <summary>The bytes of a frame that are reserved for everything but the payload: packet header, message fields, message headers and encryption.</summary>
-    public const int FrameOverhead = 8 << 10;
+    public const int FrameOverhead = MaxFrameSize - MaxPayloadSize;
 
-    public const int MaxPayloadSize = MaxFrameSize - FrameOverhead;
+    public const int MaxPayloadSize = FrameFormat.MaxPayloadSize;
     public const int MaxHeaders = 32;
     public const int MaxHeaderBytes = 4 << 10;
     public const int MaxErrorBytes = 2 << 10;

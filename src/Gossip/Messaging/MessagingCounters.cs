@@ -13,6 +13,9 @@ internal sealed class MessagingCounters
     private long _relayed;
     private long _packed;
 
+    /// <summary>The histograms, or null if there are none.</summary>
+    public MessagingInstruments? Instruments { get; init; }
+
     /// <summary>The messages and requests that were sent, counted once per target. A broadcast by gossip counts only once.</summary>
     public long Sent => Interlocked.Read(ref _sent);
 

@@ -10,28 +10,17 @@ public sealed record BroadcastSent(int Type, int Size, SendResult Result) : Node
 
 /// <summary>Reports that a handler is about to process a message or request.</summary>
 /// <param name="Context">The message.</param>
-public sealed record HandlerStarted(MessageContext Context) : NodeEvent;
+public sealed record HandlerStarted(MessageContext Context) : NodeEvent
+{
+    internal override int RetainedBytes => Context.Size;
+}
 
 /// <summary>Reports that a handler and its middleware have finished.</summary>
 /// <param name="Context">The message.</param>
 /// <param name="Elapsed">The time that the handler and its middleware took.</param>
 /// <param name="Error">The exception that the handler or its middleware threw, or null.</param>
 public sealed record HandlerEnded(
-    MessageContext Context, TimeSpan Elapsed, [property: JsonConverter(typeof(ErrorJsonConverter))] Exception? Error) : NodeEvent;
-
-/// <summary>Reports that the node subscribed to topics.</summary>
-/// <param name="Pattern">The pattern of the topics.</param>
-/// <param name="QueueGroup">The queue group, or null.</param>
-public sealed record TopicSubscribed(string Pattern, string? QueueGroup) : NodeEvent;
-
-/// <summary>Reports that the node ended a subscription.</summary>
-/// <param name="Pattern">The pattern of the topics.</param>
-/// <param name="QueueGroup">The queue group, or null.</param>
-public sealed record TopicUnsubscribed(string Pattern, string? QueueGroup) : NodeEvent;
-
-/// <summary>Reports that the node published to a topic.</summary>
-/// <param name="Topic">The topic.</param>
-/// <param name="Type">The message type number.</param>
-/// <param name="Size">The size of the encoded content in bytes.</param>
-/// <param name="Result">The outcome at each subscriber.</param>
-public sealed record TopicPublished(string Topic, int Type, int Size, PublishResult Result) : NodeEvent;
+    MessageContext Context, TimeSpan Elapsed, [property: JsonConverter(typeof(ErrorJsonConverter))] Exception? Error) : NodeEvent
+{
+    internal override int RetainedBytes => Context.Size;
+}

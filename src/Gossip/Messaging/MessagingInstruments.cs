@@ -3,7 +3,6 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Topics;
 
 namespace Gossip.Messaging;
 
@@ -16,10 +15,8 @@ internal sealed class MessagingInstruments
     public const string TypeTag = "gossip.message.type";
     public const string TopicTag = "messaging.destination.name";
 
-    private static readonly InstrumentAdvice<double> Durations =
-        new() { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] };
-    private static readonly InstrumentAdvice<long> Sizes =
-        new() { HistogramBucketBoundaries = [64, 256, 1024, 4096, 16384, 65536, 262144, 1048576, 4194304, 33554432] };
+    private static readonly double[] Durations = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+    private static readonly long[] Sizes = [64, 256, 1024, 4096, 16384, 65536, 262144, 1048576, 4194304, 33554432];
 
     private readonly INodeContext _host;
     private readonly Histogram<double> _operations;
@@ -27,22 +24,17 @@ internal sealed class MessagingInstruments
     private readonly Histogram<long> _sizes;
     private readonly LabelSet<int> _types;
     private readonly LabelSet<string> _topics = new(static topic => UntrustedText.Clean(topic));
-    private string? _node;
 
-    public MessagingInstruments(Meter meter, INodeContext host, MessageTypeRegistry types)
+    public MessagingInstruments(INodeContext host, MessageTypeRegistry types)
     {
         _host = host;
         _types = new LabelSet<int>(
             number => types.Find(number)?.Name
-                ?? (number == TopicMessage.Publication ? nameof(TopicMessage.Publication) : number.ToString(CultureInfo.InvariantCulture)));
-        _operations = meter.CreateHistogram(
-            "messaging.client.operation.duration",
-            "s",
-            "Time from the start of a send, request or publication until its acknowledgement or reply.",
-            tags: null,
-            Durations);
-        _handlers = meter.CreateHistogram("messaging.process.duration", "s", "Time that handlers took, with their middleware.", tags: null, Durations);
-        _sizes = meter.CreateHistogram("gossip.message.size", "By", "Payloads of sent and received messages.", tags: null, Sizes);
+                ?? (number == MessageTypeNumber.Publication ? nameof(MessageTypeNumber.Publication) : number.ToString(CultureInfo.InvariantCulture)));
+        _operations = host.Meter.Histogram(
+            "messaging.client.operation.duration", "s", "Time from the start of a send, request or publication until its acknowledgement or reply.", Durations);
+        _handlers = host.Meter.Histogram("messaging.process.duration", "s", "Time that handlers took, with their middleware.", Durations);
+        _sizes = host.Meter.Histogram("gossip.message.size", "By", "Payloads of sent and received messages.", Sizes);
     }
 
     /// <summary>Whether there is a listener.</summary>
@@ -93,7 +85,7 @@ internal sealed class MessagingInstruments
             { "messaging.system", "gossip" },
             { "messaging.operation.name", operation },
             { TypeTag, LabelOf(type) },
-            { "gossip.node", _node ??= _host.Self.Id.ToString(null, CultureInfo.InvariantCulture) },
+            _host.Meter.NodeTag,
         };
         if (topic is not null)
         {

@@ -1,5 +1,4 @@
 using Gossip.Coordination;
-using Gossip.Primitives;
 
 namespace Gossip;
 
@@ -7,7 +6,7 @@ namespace Gossip;
 /// The distributed locks and the key-value store. Both are kept in the lock store, which is replicated by consensus. Its voters are the members that take
 /// part in the consensus.
 /// </content>
-public sealed partial class GossipNode : ICoordinationNode
+public sealed partial class GossipNode
 {
     /// <summary>Gets the cluster's distributed locks and leader elections. They require <see cref="GossipOptions.Table"/>.</summary>
     public GossipLocks Locks { get; }
@@ -18,28 +17,14 @@ public sealed partial class GossipNode : ICoordinationNode
     /// <summary>Starts the node on behalf of its host, if locks or the store are used before the host has done so. Null for a node without a host.</summary>
     internal Func<CancellationToken, Task>? StartOnDemand { get; init; }
 
-    Scheduler ICoordinationNode.Scheduler => Scheduler.For(_time);
-
-    async ValueTask<ICoordination> ICoordinationNode.GetCoordinationAsync(CancellationToken cancellationToken)
-    {
-        if (_state is GossipNodeState.Created or GossipNodeState.Starting && StartOnDemand is not null)
-        {
-            await (_options.Table is null ? throw CreateNoTableException() : StartOnDemand(cancellationToken)).ConfigureAwait(false);
-        }
-
-        return Coordination;
-    }
-
-    Task<ClusterView> ICoordinationNode.WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
-        WaitForViewAsync(view => view.Version > 0 && condition(view), cancellationToken); // skips the initial view, which exists before the table is open
-
-    void ICoordinationNode.Report(NodeEvent nodeEvent) => Hooks.Publish(nodeEvent);
+    /// <summary>The locks and the store, or null if the node has no table or has not started.</summary>
+    internal NodeCoordination? CoordinationOrNull { get; private set; }
 
     /// <summary>The cluster's locks and key-value store. The first use by any node creates the lock store that holds them.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
-    internal ICoordination Coordination => Runtime.Coordination
-        ?? throw (_options.Table is null ? CreateNoTableException() : new GossipStateException("This operation", _state));
+    internal NodeCoordination Coordination => CoordinationOrNull
+        ?? throw (RuntimeOrNull is not null && _options.Table is null ? CreateNoTableException() : new GossipStateException("This operation", State));
 
     /// <summary>
     /// Gets the operator functions that make <see cref="Locks"/> and <see cref="Store"/> usable again after a majority of their voters is lost.
@@ -50,7 +35,7 @@ public sealed partial class GossipNode : ICoordinationNode
     {
         get
         {
-            var coordination = Runtime.Coordination ?? throw CreateNoTableException();
+            var coordination = Coordination;
             return coordination.TakesPart
                 ? new(async token => (await coordination.FindHostAsync(token).ConfigureAwait(false) ?? throw CreateNoPartException()).Agreement)
                 : throw CreateNoPartException();
@@ -70,7 +55,17 @@ public sealed partial class GossipNode : ICoordinationNode
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     public async Task<TableStatus?> GetCoordinationStatusAsync(CancellationToken cancellationToken = default)
     {
-        var coordination = GetRunningRuntime(nameof(GetCoordinationStatusAsync)).Coordination ?? throw CreateNoTableException();
-        return coordination.Host is { } host ? await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) : null;
+        _context.GetRunningRuntime(nameof(GetCoordinationStatusAsync));
+        return Coordination.Host is { } host ? await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) : null;
+    }
+
+    private async ValueTask<ICoordination> GetCoordinationAsync(CancellationToken cancellationToken)
+    {
+        if (State is GossipNodeState.Created or GossipNodeState.Starting && StartOnDemand is not null)
+        {
+            await (_options.Table is null ? throw CreateNoTableException() : StartOnDemand(cancellationToken)).ConfigureAwait(false);
+        }
+
+        return Coordination;
     }
 }

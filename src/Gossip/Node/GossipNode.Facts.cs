@@ -14,7 +14,7 @@ public sealed partial class GossipNode
         ArgumentNullException.ThrowIfNull(change);
         var update = new NodeUpdate();
         change(update);
-        return GetRunningRuntime(nameof(UpdateAsync)).UpdateAsync(update, cancellationToken);
+        return _context.GetRunningRuntime(nameof(UpdateAsync)).ChangeFactsAsync(update.Changes, cancellationToken);
     }
 
     /// <summary>Sets one of the node's own metadata values.</summary>

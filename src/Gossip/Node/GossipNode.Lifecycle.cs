@@ -1,9 +1,12 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Agreement;
+using Gossip.Coordination;
 using Gossip.Node;
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
+using Gossip.Tables;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -92,19 +95,7 @@ public sealed partial class GossipNode
         }
 
         var runtime = await BeginJoinAsync(cancellationToken).ConfigureAwait(false);
-        runtime.Seeds.Add(list, guessed: false);
-        var results = await runtime.Joiner.JoinAsync(list, cancellationToken).ConfigureAwait(false);
-        try
-        {
-            await runtime.BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
-            await runtime.WaitForIntroductionAsync(results, cancellationToken).ConfigureAwait(false);
-        }
-        catch (GossipStateException)
-        {
-            // The node stopped meanwhile. The results of the joins are still returned.
-        }
-
-        return results;
+        return await runtime.JoinAsync(list, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -120,18 +111,14 @@ public sealed partial class GossipNode
         await _lifecycleLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            if (_state != GossipNodeState.Running)
-            {
-                throw new GossipStateException(nameof(LeaveAsync), _state);
-            }
-
-            SetState(GossipNodeState.Left);
+            var runtime = _context.GetRunningRuntime(nameof(LeaveAsync));
+            _context.SetState(GossipNodeState.Left);
             using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-            using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, _time);
+            using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, Time);
             using var handover = CancellationTokenSource.CreateLinkedTokenSource(wait.Token, stopTimeout.Token);
-            await Task.WhenAll(EndLockWorkAsync(Runtime, Task.CompletedTask, handover.Token), Runtime.LeaveTableAsync(handover.Token)).ConfigureAwait(false);
-            await Runtime.CloseLeaseAsync(handover.Token).ConfigureAwait(false);
-            await Runtime.LeaveAsync(wait.Token).ConfigureAwait(false);
+            await Task.WhenAll(EndLockWorkAsync(Task.CompletedTask, handover.Token), HandOverAsync(runtime, handover.Token)).ConfigureAwait(false);
+            await CloseLeaseAsync(handover.Token).ConfigureAwait(false);
+            await runtime.LeaveAsync(wait.Token).ConfigureAwait(false);
         }
         finally
         {
@@ -159,22 +146,18 @@ public sealed partial class GossipNode
         await _lifecycleLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            if (_state is GossipNodeState.Stopped || RuntimeOrNull is not { } runtime)
+            if (State is GossipNodeState.Stopped || RuntimeOrNull is not { } runtime)
             {
-                SetState(GossipNodeState.Stopped);
-                Hooks.Complete();
-                Metrics.Dispose();
+                _context.SetState(GossipNodeState.Stopped);
                 return;
             }
 
-            var hasLeft = _state == GossipNodeState.Left;
-            SetState(GossipNodeState.Stopping);
+            var hasLeft = State == GossipNodeState.Left;
+            _context.SetState(GossipNodeState.Stopping);
             await DrainAndLeaveAsync(runtime, hasLeft, cancellationToken).ConfigureAwait(false);
             await runtime.DisposeAsync().ConfigureAwait(false);
-            SetState(GossipNodeState.Stopped);
-            Hooks.Complete();
-            Metrics.Dispose();
-            GossipLog.Stopped(_logger);
+            _context.SetState(GossipNodeState.Stopped);
+            GossipLog.Stopped(Logger);
         }
         finally
         {
@@ -212,29 +195,18 @@ public sealed partial class GossipNode
         await _lifecycleLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (_state != GossipNodeState.Created)
+            if (State != GossipNodeState.Created)
             {
-                throw new GossipStateException(nameof(StartAsync), _state);
+                throw new GossipStateException(nameof(StartAsync), State);
             }
 
-            SetState(GossipNodeState.Starting);
-            Hooks.Publish(new NodeConfigured(_options));
+            _context.SetState(GossipNodeState.Starting);
+            _context.Hooks.Publish(new NodeConfigured(_options));
             try
             {
                 using var start = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-                var storedId = await SharingViolation.RetryAsync(() => StoreOwner.Find(_options), _time, start.Token).ConfigureAwait(false);
-                var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, _logger) : null;
-                var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, tlsLinks, _time, start.Token).ConfigureAwait(false);
-                var runtime = new NodeRuntime(_options, storedId, plan, Messages, Streams, Keys, _time, _logger, RandomSeed, onFailed: StopInBackground)
-                {
-                    Instruments = Metrics.Registers,
-                };
-                runtime.Probes.Answered = Metrics.OnProbe;
-                Volatile.Write(ref _runtime, runtime);
-                _runtimeCreated.TrySetResult(runtime);
-                Hooks.Watch(runtime.Views);
-                await runtime.StartAsync(start.Token).ConfigureAwait(false);
-                SetState(GossipNodeState.Running);
+                await OpenAndJoinAsync(start.Token).ConfigureAwait(false);
+                _context.SetState(GossipNodeState.Running);
             }
             catch
             {
@@ -244,13 +216,11 @@ public sealed partial class GossipNode
                 }
                 else if (!_stopping.IsCancellationRequested)
                 {
-                    SetState(GossipNodeState.Created); // nothing was opened, so the next attempt may succeed
+                    _context.SetState(GossipNodeState.Created); // nothing was opened, so the next attempt may succeed
                     throw;
                 }
 
-                SetState(GossipNodeState.Stopped);
-                Hooks.Complete();
-                Metrics.Dispose();
+                _context.SetState(GossipNodeState.Stopped);
                 throw;
             }
         }
@@ -267,42 +237,70 @@ public sealed partial class GossipNode
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task OpenAsync(CancellationToken cancellationToken = default) => StartAsync(cancellationToken);
 
-    private void StopInBackground() => _ = Task.Run(() => StopAsync());
+    private static Task HandOverAsync(NodeRuntime runtime, CancellationToken deadline) =>
+        Task.WhenAll(runtime.Services.Select(service => service.LeaveAsync(deadline)));
+
+    /// <summary>Opens the sockets and the stores, plugs the features into the runtime, and tries the seeds once.</summary>
+    private async Task OpenAndJoinAsync(CancellationToken cancellationToken)
+    {
+        var storedId = await SharingViolation.RetryAsync(() => StoreOwner.Find(_options), Time, cancellationToken).ConfigureAwait(false);
+        var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, Logger) : null;
+        var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
+        var random = new SeededRandom(RandomSeed);
+        var runtime = NodeSetup.CreateRuntime(_options, storedId, plan, Keys, random, _context);
+        runtime.Pump.Failed += error => _ = Task.Run(() => StopAsync(), CancellationToken.None);
+        runtime.Add(Messages, Topics, Streams);
+        _context.Attach(runtime);
+        if (_options.Table is { } table)
+        {
+            var bootstrap = NodeSetup.CreateBootstrapPlan(_options, table, plan.Advertised); // throws before the directory is locked
+            var settings = NodeSetup.CreateRegisterSettings(_options, table, _registerMetrics);
+            TableOrNull = await NodeTable.OpenAsync(_context, table, settings, bootstrap, random, cancellationToken).ConfigureAwait(false);
+            CoordinationOrNull = new NodeCoordination(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()));
+            runtime.Add(TableOrNull.Agreement, CoordinationOrNull);
+        }
+
+        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name), cancellationToken).ConfigureAwait(false);
+        var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
+        GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);
+        OptionWarnings.Log(_options, plan.Advertised, Logger);
+        await runtime.JoinSeedsAsync(_options.SeedsMustResolve, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Drains running work and leaves the cluster. Leaving has its own timeout, so a hanging handler cannot use up the time that leaving needs.
     /// </summary>
     private async Task DrainAndLeaveAsync(NodeRuntime runtime, bool hasLeft, CancellationToken cancellationToken)
     {
-        using var drainTimeout = new CancellationTokenSource(_options.StopTimeout * DrainShare, _time);
+        using var drainTimeout = new CancellationTokenSource(_options.StopTimeout * DrainShare, Time);
         using var drain = CancellationTokenSource.CreateLinkedTokenSource(drainTimeout.Token, cancellationToken);
-        using var lockTimeout = new CancellationTokenSource(_options.StopTimeout * LockShare, _time);
+        using var lockTimeout = new CancellationTokenSource(_options.StopTimeout * LockShare, Time);
         using var lockWork = CancellationTokenSource.CreateLinkedTokenSource(lockTimeout.Token, cancellationToken);
-        using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, _time);
+        using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, Time);
         var shouldLeave = !hasLeft && runtime.PumpFailure is null;
         try
         {
             if (shouldLeave)
             {
-                await runtime.AnnounceLeavingAsync(CancellationToken.None).ConfigureAwait(false);
+                await runtime.AnnounceLeavingAsync().ConfigureAwait(false);
             }
 
-            var handlers = Task.WhenAll(Messages.DrainAsync(drain.Token), Streams.DrainAsync(drain.Token));
+            var handlers = Task.WhenAll(runtime.Services.Select(service => service.DrainAsync(drain.Token)));
             await Task.WhenAll(
                 handlers,
-                shouldLeave ? EndLockWorkAsync(runtime, handlers, lockWork.Token) : Task.CompletedTask,
-                shouldLeave ? runtime.LeaveTableAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
+                shouldLeave ? EndLockWorkAsync(handlers, lockWork.Token) : Task.CompletedTask,
+                shouldLeave ? HandOverAsync(runtime, drain.Token) : Task.CompletedTask).ConfigureAwait(false);
             if (shouldLeave)
             {
-                using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), _time);
+                using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), Time);
                 using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
-                await runtime.CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
+                await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
                 await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
         {
-            GossipLog.StopTimedOut(_logger, _options.StopTimeout);
+            GossipLog.StopTimedOut(Logger, _options.StopTimeout);
         }
         catch (GossipStateException)
         {
@@ -314,12 +312,14 @@ public sealed partial class GossipNode
     /// Ends the work that holds locks. Leaders and handlers come first, because they may need locks in order to finish. They get half of the stop timeout
     /// for that, so that work which watches only a lock's token has time to end too.
     /// </summary>
-    private async Task EndLockWorkAsync(NodeRuntime runtime, Task handlers, CancellationToken cancellationToken)
+    private async Task EndLockWorkAsync(Task handlers, CancellationToken cancellationToken)
     {
-        await Task.WhenAll(Locks.EndLeadershipsAsync(), handlers).WaitAsync(_options.StopTimeout / 2, _time, cancellationToken)
+        await Task.WhenAll(Locks.EndLeadershipsAsync(), handlers).WaitAsync(_options.StopTimeout / 2, Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await runtime.DrainLocksAsync(cancellationToken).ConfigureAwait(false);
+        await (CoordinationOrNull?.Host?.Locks.DrainAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
     }
+
+    private Task CloseLeaseAsync(CancellationToken cancellationToken) => CoordinationOrNull?.Host?.Locks.CloseAsync(cancellationToken) ?? Task.CompletedTask;
 
     /// <summary>Checks that the node may join. A node that left gets a new generation.</summary>
     private async Task<NodeRuntime> BeginJoinAsync(CancellationToken cancellationToken)
@@ -327,13 +327,13 @@ public sealed partial class GossipNode
         await _lifecycleLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (_state == GossipNodeState.Left)
+            if (State == GossipNodeState.Left)
             {
-                SetState(GossipNodeState.Running);
-                await Runtime.RejoinAsync(CancellationToken.None).ConfigureAwait(false);
+                _context.SetState(GossipNodeState.Running);
+                await Runtime.RejoinAsync().ConfigureAwait(false);
             }
 
-            return GetRunningRuntime(nameof(JoinAsync));
+            return _context.GetRunningRuntime(nameof(JoinAsync));
         }
         finally
         {

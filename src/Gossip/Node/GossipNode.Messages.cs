@@ -10,7 +10,7 @@ public sealed partial class GossipNode
     public GossipStreams Streams { get; }
 
     /// <summary>Gets the API for publishing and subscribing to topics. It can be used once the node has started.</summary>
-    public GossipTopics Topics => Messages.Topics;
+    public GossipTopics Topics { get; }
 
     /// <summary>
     /// Opens channels for sending and receiving messages. To avoid missing messages, call it before the node starts (see <see cref="Create"/>).

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
+using Gossip.Runtime;
 
 namespace Gossip;
 
-/// <content>Watching the node's view of the cluster.</content>
+/// <content>Watching the node's view of the cluster, and its events.</content>
 public sealed partial class GossipNode
 {
     /// <summary>
@@ -14,16 +15,7 @@ public sealed partial class GossipNode
     /// </remarks>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <returns>The changes.</returns>
-    public async IAsyncEnumerable<ClusterChange> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        if (await WaitForRuntimeAsync(cancellationToken).ConfigureAwait(false) is { } runtime)
-        {
-            await foreach (var change in runtime.Views.ReadChangesAsync(cancellationToken).ConfigureAwait(false))
-            {
-                yield return change;
-            }
-        }
-    }
+    public IAsyncEnumerable<ClusterChange> WatchAsync(CancellationToken cancellationToken = default) => _context.Views.ReadChangesAsync(cancellationToken);
 
     /// <summary>
     /// Waits until the cluster has at least the given number of present members, including this node. It can be called before the node starts.
@@ -47,18 +39,7 @@ public sealed partial class GossipNode
     public async Task<ClusterView> WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        if (await WaitForRuntimeAsync(cancellationToken).ConfigureAwait(false) is { } runtime)
-        {
-            await foreach (var view in runtime.Views.ReadAsync(cancellationToken).ConfigureAwait(false))
-            {
-                if (condition(view))
-                {
-                    return view;
-                }
-            }
-        }
-
-        throw new GossipStateException("Waiting for members", GossipNodeState.Stopped);
+        return await _context.Views.WaitForAsync(condition, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Enumerates each member's current value for a metadata key, and then every change of those values.</summary>
@@ -92,16 +73,63 @@ public sealed partial class GossipNode
     /// </exception>
     public async IAsyncEnumerable<ClusterView> TicksAsync(TimeSpan period, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        using var timer = new PeriodicTimer(period, _time);
-        if (await WaitForRuntimeAsync(cancellationToken).ConfigureAwait(false) is not { } runtime)
+        using var timer = new PeriodicTimer(period, Time);
+        if (!await _context.Views.ReadAsync(cancellationToken).AnyAsync(static view => view != ClusterView.Empty, cancellationToken).ConfigureAwait(false))
         {
-            yield break;
+            yield break; // the node stopped without having started
         }
 
-        using var stop = runtime.Stopped.UnsafeRegister(static timer => ((PeriodicTimer)timer!).Dispose(), timer);
+        using var stop = _context.Stopped.UnsafeRegister(static timer => ((PeriodicTimer)timer!).Dispose(), timer);
         while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
         {
-            yield return runtime.Views.Current;
+            yield return View;
         }
+    }
+
+    /// <summary>
+    /// Tracks the present members (see <see cref="ClusterView.Present"/>) that satisfy a condition, and keeps data for each of them, such as a connection.
+    /// The group can include this node.
+    /// </summary>
+    /// <typeparam name="TData">The type of the data.</typeparam>
+    /// <param name="belongs">
+    /// The condition. It is evaluated for each present member whenever the view changes. It can be the <c>Matches</c> method of a
+    /// <see cref="TagExpression"/> or a <see cref="MetadataFilter"/>. An exception counts as false.
+    /// </param>
+    /// <param name="added">
+    /// Creates a member's data when the member enters the group, and again if the member restarts. It must not block. If it throws, the member is not
+    /// added, and the function is called again the next time any member changes.
+    /// </param>
+    /// <param name="removed">Releases a member's data. It is called once, after the member has left the group. It must not block. Default: null.</param>
+    /// <returns>
+    /// The group, which already contains the present members that satisfy the condition. It is updated until it is disposed or the node stops. The three
+    /// functions are never called concurrently.
+    /// </returns>
+    /// <exception cref="GossipStateException">The node was not started.</exception>
+    public NodeGroup<TData> Group<TData>(Predicate<ClusterMember> belongs, Func<ClusterMember, TData> added, Action<ClusterMember, TData>? removed = null)
+    {
+        ArgumentNullException.ThrowIfNull(belongs);
+        ArgumentNullException.ThrowIfNull(added);
+        return new NodeGroup<TData>(Runtime.Views, belongs, added, removed, Logger);
+    }
+
+    /// <summary>
+    /// Registers a function that is called for each event of a type, until the returned registration is disposed or the node stops. Calls run one at a time
+    /// on the thread pool, independently of the node and of other hooks.
+    /// </summary>
+    /// <remarks>
+    /// If the hook throws, the exception is logged and the hook continues with the next event. If more than 1024 events are queued for a slow hook, the
+    /// oldest are dropped. A second limit applies to events about handlers, because each holds a reference to its message. If the queued events hold more
+    /// than 16 MiB of messages, the newest events are dropped. The metric <c>gossip.hooks.dropped</c> counts both kinds of drops.
+    /// </remarks>
+    /// <typeparam name="TEvent">
+    /// The type of events: a type derived from <see cref="NodeEvent"/>, or <see cref="NodeEvent"/> itself for all events.
+    /// </typeparam>
+    /// <param name="hook">The function. Its token fires when the hook is removed.</param>
+    /// <returns>A registration that removes the hook when it is disposed. Disposing does not abort a call that is in progress.</returns>
+    public IDisposable Hook<TEvent>(Func<TEvent, CancellationToken, ValueTask> hook)
+        where TEvent : NodeEvent
+    {
+        ArgumentNullException.ThrowIfNull(hook);
+        return _context.Hooks.Add(hook);
     }
 }

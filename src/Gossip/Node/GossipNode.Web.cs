@@ -1,7 +1,6 @@
 using System.Net;
 using Gossip.Primitives;
 using Gossip.Transport;
-using Microsoft.Extensions.Logging;
 
 namespace Gossip;
 
@@ -21,18 +20,12 @@ public sealed partial class GossipNode
     {
         ArgumentNullException.ThrowIfNull(stream);
         var link = new ApplicationLink(stream, remote is IPEndPoint ip ? NodeEndpoint.From(ip) : NodeEndpoint.NotListening);
-        return GetRunningRuntime(nameof(AcceptAsync)).Sockets.Accept(link, new OperationCanceledException(cancellationToken), cancellationToken);
+        return _context.GetRunningRuntime(nameof(AcceptAsync)).Sockets.Accept(link, new OperationCanceledException(cancellationToken), cancellationToken);
     }
-
-    internal GossipOptions Options => _options;
-
-    internal TimeProvider Time => _time;
-
-    internal ILogger Logger => _logger;
 
     /// <summary>Whether the node can currently accept another connection from a web server.</summary>
     internal bool CanAcceptLink =>
-        _state is GossipNodeState.Starting or GossipNodeState.Running or GossipNodeState.Stopping && RuntimeOrNull?.Sockets.HasRoom == true;
+        State is GossipNodeState.Starting or GossipNodeState.Running or GossipNodeState.Stopping && RuntimeOrNull?.Sockets.HasRoom == true;
 
     /// <summary>
     /// Accepts a connection from a web server. Cancelling <paramref name="closing"/> closes the connection. The task completes when the connection ends.

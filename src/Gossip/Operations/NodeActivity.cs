@@ -42,23 +42,6 @@ public sealed record NodeActivity
     /// <summary>The time of the snapshot by the node's clock, or null if the node's library version does not report it.</summary>
     public DateTimeOffset? Time { get; init; }
 
-    internal static NodeActivity Capture(GossipNode node)
-    {
-        var (runtime, counters) = (node.Runtime, node.Messages.Counters);
-        return new NodeActivity
-        {
-            MessagesSent = counters.Sent,
-            MessagesReceived = counters.Received,
-            HandlerErrors = counters.HandlerErrors,
-            MessagesWaiting = node.Messages.WaitingMessages,
-            HandlersRunning = node.Messages.RunningHandlers,
-            HealthScore = runtime.Pump.HealthScore,
-            Probed = runtime.Probes.Probed,
-            RoundTrip = runtime.Probes.RoundTrip,
-            Time = node.Time.GetUtcNow(),
-        };
-    }
-
     internal byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, NodeActivity activity) =>
     {
         writer.Number(SentField, (ulong)activity.MessagesSent);

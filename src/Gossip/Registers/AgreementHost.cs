@@ -1,64 +1,68 @@
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Transport;
 using Gossip.Wire;
-using Microsoft.Extensions.Logging;
 
 namespace Gossip.Registers;
 
 /// <summary>
-/// Hosts one replicated register (the table or the lock store) on a node. It connects the agreement (consensus) engine to a processing loop (the pump), local
-/// storage and the network, and passes users' calls to the engine.
+/// Hosts one replicated register (the table or the lock store) on a node. It connects the agreement (consensus) engine to a pump, local storage and the
+/// network. Nothing is sent before it is started.
 /// </summary>
-internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
+internal sealed class AgreementHost : INodeService, IRegister
 {
-    private readonly RegisterRole _role;
-    private readonly AgreementSetup _setup;
-    private readonly AgreementOutbox _outbox = new();
+    private readonly INodeContext _node;
     private readonly AgreementEngine _engine;
-    private readonly AgreementPump _pump;
     private readonly StoreWriter _writer;
     private readonly AgreementLinks _links;
     private readonly NoticePublisher _publisher;
     private readonly PeerDirectory _directory;
-    private readonly Dictionary<long, PendingCall> _calls = [];
-    private readonly Dictionary<long, TurnHandle> _turns = [];
-    private readonly HashSet<NodeId> _nodesToFlush = [];
+    private readonly RegisterMetrics _metrics;
+    private readonly IRegisterExtension? _extension;
     private readonly CancellationTokenSource _stop = new();
-    private readonly ILogger _logger;
-    private readonly ViewFeed _views;
-    private RegisterValue? _known;
-    private Configuration? _voters;
-    private long _lastTicket;
+    private TaskCompletionSource? _mayStop;
+    private volatile RegisterValue? _known;
+    private volatile Configuration? _voters;
+    private volatile TableStatus? _lastStatus;
+    private Counter _elections;
+    private bool _wasLeading;
     private int _isViewPending;
 
     public AgreementHost(
-        RegisterRole role,
-        AgreementSetup setup,
-        IAcceptorStore store,
-        AgreementLinks links,
-        ISystemFacts facts,
-        ViewFeed views,
-        TimeProvider time,
-        ILogger logger,
-        IRegisterExtension? extension = null)
+        INodeContext node, RegisterRole role, AgreementSetup setup, IAcceptorStore store, RegisterMetrics metrics, IRegisterExtension? extension = null)
     {
-        (_role, _setup, _links, _views, _logger, _extension) = (role, setup, links, views, logger, extension);
+        (_node, Role, Setup, _metrics, _extension) = (node, role, setup, metrics, extension);
+        var outbox = new AgreementOutbox();
         _directory = new PeerDirectory(role.Facts);
-        _engine = new AgreementEngine(setup, Acceptor.Restore(setup.Acceptor, store.Recovered), _outbox);
-        _writer = new StoreWriter(store, OnStoreConditionChanged, time);
-        _publisher = new NoticePublisher(role.Facts, facts, error => AgreementLog.NoticeRefused(logger, role.Name, error), time, _stop.Token);
-        _pump = new AgreementPump(_engine, _outbox, ProcessOutbox, OnPumpFailed, time);
+        _links = new AgreementLinks(node, setup.Self, setup.Format, role);
+        _engine = new AgreementEngine(setup, Acceptor.Restore(setup.Acceptor, store.Recovered), outbox);
+        _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider);
+        _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
+        Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name };
+        Pump.Failed += OnPumpFailed;
+        Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
+        Calls = new RegisterCalls(role, _engine, Pump);
+        Succession = new SuccessionWaiters(Pump);
+        metrics.Add(this);
     }
 
-    /// <summary>The setup of the engine.</summary>
-    public AgreementSetup Setup => _setup;
+    public RegisterRole Role { get; }
 
-    public RegisterValue? Known => Volatile.Read(ref _known);
+    public AgreementSetup Setup { get; }
+
+    public AgreementPump Pump { get; }
+
+    public AgreementRouter Router { get; }
+
+    public RegisterCalls Calls { get; }
+
+    public SuccessionWaiters Succession { get; }
+
+    public RegisterValue? Known => _known;
 
     /// <summary>The current voters. Null until the node knows the register.</summary>
-    public Configuration? Voters => Volatile.Read(ref _voters);
+    public Configuration? Voters => _voters;
 
     /// <summary>The error that stops this node from voting until its process restarts, or null.</summary>
     public Exception? Failure { get; private set; }
@@ -66,48 +70,46 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
     /// <summary>The error that keeps this node from writing to its store at present, or null.</summary>
     public Exception? StoreError { get; private set; }
 
-    public bool IsBusy => _pump.IsBusy;
+    /// <summary>The number of times that this node became the coordinator.</summary>
+    public long Elections => _elections.Value;
+
+    public PacketKind? Packets => PacketKind.Agreement;
+
+    public bool IsBusy => Pump.IsBusy;
 
     public void Start()
     {
-        _pump.Start();
-        OnViewChanged();
+        Pump.Start();
+        OnViewChanged(_node.View);
     }
 
-    /// <summary>Handles a changed view.</summary>
-    public void OnViewChanged()
+    public void OnViewChanged(ClusterView view)
     {
         if (Interlocked.Exchange(ref _isViewPending, 1) == 0)
         {
-            _pump.Post((engine, now) =>
+            Pump.Post((engine, now) =>
             {
                 Volatile.Write(ref _isViewPending, 0);
-                engine.OnPeers(now, _directory.Read(_views.Current));
+                engine.OnPeers(now, _directory.Read(_node.View));
             });
         }
     }
 
-    /// <summary>Handles a received agreement packet.</summary>
-    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet)
+    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection) => Router.OnPacket(header.Sender.Id, packet);
+
+    public void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => OnUnreachable(to);
+
+    public void OnLinkEvent(LinkEvent linkEvent)
     {
-        var from = header.Sender.Id;
-        if (_links.Read(packet, from) is { } message)
+        if (linkEvent is { Kind: LinkEventKind.Closed, Peer.IsNone: false })
         {
-            _pump.TryPost((engine, now) => Handle(engine, now, from, message), packet.Length);
+            OnUnreachable(linkEvent.Peer);
+        }
+        else if (linkEvent.Kind == LinkEventKind.Refused)
+        {
+            OnRefused(linkEvent.Peer);
         }
     }
-
-    /// <summary>Handles a node that could not be reached, or whose connection ended. Its process may have ended.</summary>
-    public void OnUnreachable(in NodeEndpoint endpoint)
-    {
-        if (_links.Find(endpoint) is { } node)
-        {
-            _pump.Post((engine, now) => engine.OnUnreachable(now, node));
-        }
-    }
-
-    /// <summary>Handles a host that reported that no process listens at an endpoint.</summary>
-    public void OnRefused(NodeEndpoint endpoint) => _pump.Post((engine, _) => engine.OnRefused(endpoint));
 
     public async ValueTask<ReadOnlyMemory<byte>> ChangeAsync(ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken) =>
         (await CallAsync(isChange: true, (engine, now, ticket) => engine.Change(now, ticket, body, now + timeout.Ticks), timeout, cancellationToken)
@@ -117,138 +119,113 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         (await CallAsync(isChange: false, (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), timeout, cancellationToken)
             .ConfigureAwait(false)).Value!;
 
-    public async ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        var turn = new TurnHandle(EndTurn);
-        _pump.Post(
-            (engine, now) =>
-            {
-                _turns.Add(++_lastTicket, turn);
-                engine.TakeTurn(now, _lastTicket, now + timeout.Ticks);
-            },
-            runInline: true);
-        try
-        {
-            await WaitAsync(turn.Granted, cancellationToken).ConfigureAwait(false);
-        }
-        catch
-        {
-            await turn.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
-
-        return turn;
-    }
+    public ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken) => Calls.TakeTurnAsync(timeout, cancellationToken);
 
     /// <summary>Gets the status of the register and its voters, as far as this node knows it.</summary>
-    public Task<TableStatus> GetStatusAsync(CancellationToken cancellationToken) =>
-        InvokeAsync((engine, now) => TableStatusReport.Create(engine, _setup, _views.Current, now), cancellationToken);
+    public Task<TableStatus> GetStatusAsync(CancellationToken cancellationToken) => Pump.InvokeAsync(CreateStatus, cancellationToken);
 
-    /// <summary>Runs a function on the pump and returns its result.</summary>
-    public async Task<T> InvokeAsync<T>(Func<AgreementEngine, long, T> func, CancellationToken cancellationToken)
+    /// <summary>
+    /// Requests a fresh status of the register, and returns the latest one without waiting. If the engine is busy, the result is the status from an
+    /// earlier call, or null if there is none.
+    /// </summary>
+    public TableStatus? PollStatus()
     {
-        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _pump.Post((engine, now) => answer.TrySetResult(func(engine, now)));
-        return await WaitAsync(answer.Task, cancellationToken).ConfigureAwait(false);
+        Pump.Post((engine, now) => _lastStatus = CreateStatus(engine, now), runInline: true);
+        return _lastStatus;
     }
 
-    /// <summary>Waits for a task that the pump completes.</summary>
-    /// <exception cref="GossipStateException">The pump ended first.</exception>
-    public async Task<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken)
+    /// <summary>
+    /// Before this node leaves, waits until the register would still have a majority without it. Another node may first have to replace it as a voter. If no
+    /// node can replace it, the wait ends anyway.
+    /// </summary>
+    public async Task LeaveAsync(CancellationToken deadline)
     {
-        await WaitAsync((Task)task, cancellationToken).ConfigureAwait(false);
-        return await task.ConfigureAwait(false);
-    }
-
-    /// <inheritdoc cref="WaitAsync{T}"/>
-    public async Task WaitAsync(Task task, CancellationToken cancellationToken)
-    {
-        if (!task.IsCompleted)
+        var mayStop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Pump.Post((engine, now) =>
         {
-            // Also wait for the end of the pump, because a call that is queued after its last batch never completes.
-            await Task.WhenAny(Strand.ResumeCall(task, CancellationToken.None), _pump.Ended).WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (!task.IsCompleted)
+            _mayStop = mayStop;
+            engine.BeginShutdown(now);
+        });
+        try
+        {
+            await Pump.WaitAsync(mayStop.Task, deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // If the wait was cancelled, the node leaves anyway. Warn only if the register still needs its vote.
+            if (!mayStop.Task.IsCompleted
+                && await Pump.InvokeAsync(static (engine, _) => engine.IsVoter && !engine.MayStop, CancellationToken.None).ConfigureAwait(false))
             {
-                throw CreateStoppedException();
+                AgreementLog.VoteNotGivenAway(_node.Logger, Role.Name);
             }
         }
-
-        await task.ConfigureAwait(false);
+        catch (GossipStateException)
+        {
+            // The pump failed and logged the reason.
+        }
     }
 
-    public async ValueTask DisposeAsync()
+    public void Rejoin() => Pump.Post(static (engine, now) => engine.CancelShutdown(now));
+
+    public async ValueTask CloseAsync()
     {
-        await _pump.DisposeAsync().ConfigureAwait(false);
+        await Pump.DisposeAsync().ConfigureAwait(false);
         await _stop.CancelAsync().ConfigureAwait(false);
         await _publisher.DisposeAsync().ConfigureAwait(false);
         await _writer.DisposeAsync().ConfigureAwait(false);
         _stop.Dispose();
     }
 
-    private void Handle(AgreementEngine engine, long now, NodeId from, AgreementMessage message)
+    private TableStatus CreateStatus(AgreementEngine engine, long now) => TableStatusReport.Create(engine, Setup, Role.Facts, _node.View, now);
+
+    private ValueTask<ClientResult> CallAsync(bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken token) =>
+        _metrics.IsEnabled ? _metrics.MeasureAsync(this, isChange, begin, timeout, token) : Calls.CallAsync(isChange, begin, timeout, token);
+
+    /// <summary>Handles a node that could not be reached, or whose connection ended. Its process may have ended.</summary>
+    private void OnUnreachable(in NodeEndpoint endpoint)
     {
-        switch (message)
+        if (_links.Find(endpoint) is { } node)
         {
-            case { Body: AcceptorRequest request } when !_writer.IsFull:
-                engine.OnRequest(now, new NodeInstance(from, message.Generation), request);
-                break;
-            case { Body: AcceptorReply reply }:
-                engine.OnReply(now, from, reply);
-                break;
-            case { Body: Proposal proposal } when _extension?.AcceptsChange(proposal.Change.Body.Span) != false:
-                engine.OnProposal(now, proposal);
-                break;
-            case { Body: ProposalAnswer answer }:
-                engine.OnAnswer(now, from, answer);
-                break;
-            case { Body: TurnMessage turn }:
-                engine.OnTurn(now, from, turn);
-                break;
-            case { Body: RegisterEvent registerEvent } when engine.Configuration?.HasVoterOn(from) == true
-                || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
-                // The sender need not be a known voter. The coordinator may be leaving, or this node may not know yet that the sender is a voter.
-                _extension?.OnEvent(registerEvent.Body.Span);
-                break;
+            Pump.Post((engine, now) => engine.OnUnreachable(now, node));
         }
     }
 
-    private async ValueTask<ClientResult> CallCoreAsync(
-        bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
+    private void OnRefused(NodeEndpoint endpoint) => Pump.Post((engine, _) => engine.OnRefused(endpoint));
+
+    private void ProcessOutbox(AgreementOutbox outbox)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        var call = new PendingCall(isChange);
-        _pump.Post(
-            (engine, now) =>
-            {
-                _calls.Add(++_lastTicket, call);
-                call.Begin();
-                begin(engine, now, _lastTicket);
-            },
-            runInline: true);
-        var result = await call.WaitAsync(_pump.Ended, cancellationToken).ConfigureAwait(false);
-        return result.Status switch
+        if (outbox.Events.Exists(static agreementEvent => agreementEvent.Kind == AgreementEventKind.StoreSuperseded))
         {
-            ClientStatus.Done => result,
-            ClientStatus.Stopped => throw CreateStoppedException(),
-            ClientStatus.Abandoned => throw _role.CreateUnavailableException(
-                "The node stopped before the result of the change arrived. The change may still happen. To find out, read on another node.", true),
-            ClientStatus.Forgotten => throw _role.CreateUnavailableException(
-                $"The change was delayed for minutes, for example because this machine was suspended, and the {_role.Name} has forgotten the results of that "
-                    + "time. The change was not repeated, but it may have happened earlier. Read again to find out.",
-                true),
-            _ when call.SupersedingTableDescription is { } supersession => throw _role.CreateSupersededException(supersession),
-            _ => throw _role.CreateUnavailableException(
-                $"The {_role.Name} was not available within {timeout}. {call.Diagnosis}"
-                    + (result.Status == ClientStatus.Unknown ? " The change may still happen. Read again to find out." : ""),
-                result.Status == ClientStatus.Unknown),
-        };
+            _writer.MarkOutdated(); // first, so that no further vote of this store is sent
+        }
+
+        if (_engine.IsLeading != _wasLeading)
+        {
+            _wasLeading = !_wasLeading;
+            _elections.Add(_wasLeading ? 1 : 0);
+        }
+
+        Router.Send(outbox);
+
+        // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
+        (_known, _voters) = (_engine.Known, _engine.Configuration);
+        Calls.Complete(outbox);
+        Succession.Complete(outbox, _engine.Lineage);
+        foreach (var agreementEvent in outbox.Events)
+        {
+            AgreementLog.Report(_node.Logger, Role.Name, agreementEvent);
+        }
+
+        _publisher.SetNotice(_engine.Notice, _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height ?? -1 : -1);
+        _extension?.OnBatch(_engine.Lineage);
+        if (_engine.MayStop)
+        {
+            _mayStop?.TrySetResult();
+        }
     }
 
     private void OnPumpFailed(Exception error)
     {
         Failure = error;
-        AgreementLog.PumpFailed(_logger, _role.Name, error);
+        AgreementLog.PumpFailed(_node.Logger, Role.Name, error);
     }
 
     private void OnStoreConditionChanged(DiskCondition condition)
@@ -256,8 +233,8 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
         StoreError = condition.Error;
         if (condition.Error is not { } error)
         {
-            AgreementLog.StoreRecovered(_logger);
-            _pump.Post(static (engine, now) => engine.OnStoreRecovered(now));
+            AgreementLog.StoreRecovered(_node.Logger);
+            Pump.Post(static (engine, now) => engine.OnStoreRecovered(now));
             return;
         }
 
@@ -266,19 +243,17 @@ internal sealed partial class AgreementHost : IRegister, IAsyncDisposable
             // Setting Failure makes the liveness check request a restart. It stays null if another process uses the directory, because a restart would
             // only take the directory from that process.
             Failure = error is TableStoreException { Failure: TableStoreFailure.InUse } ? null : error;
-            AgreementLog.StoreLost(_logger, _role.Name, error);
+            AgreementLog.StoreLost(_node.Logger, Role.Name, error);
         }
         else
         {
-            AgreementLog.StoreFailed(_logger, _role.Name, error);
+            AgreementLog.StoreFailed(_node.Logger, Role.Name, error);
         }
 
-        _pump.Post(
+        Pump.Post(
             (engine, now) => engine.OnStoreFailed(
                 now,
                 $"this node does not vote{(condition.IsPermanent ? "" : " until it can write to its store again (it keeps retrying)")}: "
                 + $"{error.Message.TrimEnd('.')}"));
     }
-
-    private GossipStateException CreateStoppedException() => new($"A call to the {_role.Name}", GossipNodeState.Stopped);
 }

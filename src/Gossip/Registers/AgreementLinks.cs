@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
@@ -11,8 +10,7 @@ namespace Gossip.Registers;
 internal sealed record AgreementMessage(ulong Generation, object Body);
 
 /// <summary>Encodes and sends the messages of a register's agreement (consensus) protocol, and decodes received ones. Thread-safe.</summary>
-internal sealed class AgreementLinks(
-    ITransport transport, PumpLinks connections, NodeIdentity identity, NodeInstance self, ViewFeed views, IRegisterFormat format, RegisterRole role)
+internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegisterFormat format, RegisterRole role)
 {
     private readonly AgreementFormat _acceptorFormat = new(new ValueFormat(format));
     private readonly ProposalFormat _proposalFormat = new(new ValueFormat(format));
@@ -57,10 +55,10 @@ internal sealed class AgreementLinks(
     /// opened.
     /// </summary>
     public bool Send(NodeInstance to, MessageKind kind, byte[] body) =>
-        body.Length <= MessageLimits.MaxPayloadSize
-        && (views.Current.Find(to.Id) is not null
+        body.Length <= FrameFormat.MaxPayloadSize
+        && (node.View.Find(to.Id) is not null
             ? Send(to.Id, kind, to.Generation, body)
-            : connections.TrySend(to, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, body)));
+            : node.Clients.TrySend(to, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, body)));
 
     /// <summary>
     /// Starts writing the messages that are queued for a node, on this thread if possible. This call is needed, because <c>Send</c> only queues a message for
@@ -68,16 +66,16 @@ internal sealed class AgreementLinks(
     /// </summary>
     public void Flush(NodeId to)
     {
-        if (views.Current.Find(to) is { } member)
+        if (node.View.Find(to) is { } member)
         {
-            transport.Flush(member.Endpoint);
+            node.Transport.Flush(member.Endpoint);
         }
     }
 
     /// <summary>Finds the member at an endpoint.</summary>
     public NodeId? Find(in NodeEndpoint endpoint)
     {
-        foreach (var member in views.Current.Members)
+        foreach (var member in node.View.Members)
         {
             if (!member.IsLocal && member.Endpoint == endpoint)
             {
@@ -93,13 +91,13 @@ internal sealed class AgreementLinks(
     /// </summary>
     private bool Send(NodeId to, MessageKind kind, ulong generation, byte[] body)
     {
-        if (body.Length > MessageLimits.MaxPayloadSize || views.Current.Find(to) is not { } member)
+        if (body.Length > FrameFormat.MaxPayloadSize || node.View.Find(to) is not { } member)
         {
             return false; // the member is unknown, or the transport would throw for a frame of this size
         }
 
-        return transport.TrySendFrameWithoutFlush(member.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
+        return node.Transport.TrySendFrameWithoutFlush(member.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
     }
 
-    private PacketHeader Header => new(identity.Version, PacketKind.Agreement, 0, identity.ClusterHash, identity.Instance);
+    private PacketHeader Header => node.Header() with { Kind = PacketKind.Agreement };
 }

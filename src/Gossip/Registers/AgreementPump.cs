@@ -1,19 +1,16 @@
 using System.Collections.Concurrent;
 using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Registers;
 
 /// <summary>
-/// The processing loop (pump) of a node's agreement engine. It feeds queued items to the engine, and then processes the engine's output (the outbox). The pump
-/// has no thread of its own: queueing an item starts it, unless it is already running. A message is therefore usually handled on the thread that received it.
-/// This pump is separate from the membership pump, so that processing a large value cannot delay a probe.
+/// Feeds queued items to a node's agreement engine, and then processes the engine's output (the outbox). A message is usually handled on the thread that
+/// received it. This pump is separate from the membership pump, so that processing a large value cannot delay a probe.
 /// </summary>
-internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
+internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
 {
-    /// <summary>The largest number of items that are handled before the outbox is processed.</summary>
-    private const int BatchSize = 64;
-
     /// <summary>
     /// The largest number of batches that one thread handles in a row. It is more than one, so that the node's messages to itself need not wait for another
     /// thread.
@@ -36,52 +33,38 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     private readonly AgreementEngine _engine;
     private readonly AgreementOutbox _outbox;
     private readonly Action<AgreementOutbox> _processOutbox;
-    private readonly Action<Exception> _onFailed;
-    private readonly PumpClock _clock;
-    private readonly Scheduler _scheduler;
-    private readonly ITimer _timer;
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly DeadlineTimer _timer;
     private long _waitingBytes;
-    private long _armedFor = long.MaxValue;
-    private int _isRunning = 1; // 1 while a thread runs the pump, and also before the start and after the end
-    private bool _started;
     private bool _engineStarted;
-    private volatile bool _stopping;
 
     /// <param name="engine">The engine.</param>
     /// <param name="outbox">The outbox of the engine.</param>
     /// <param name="processOutbox">Processes the outbox. It is called on the pump, and must not block.</param>
-    /// <param name="onFailed">Called when an exception ended the pump.</param>
     /// <param name="time">The clock.</param>
-    public AgreementPump(AgreementEngine engine, AgreementOutbox outbox, Action<AgreementOutbox> processOutbox, Action<Exception> onFailed, TimeProvider time)
+    public AgreementPump(AgreementEngine engine, AgreementOutbox outbox, Action<AgreementOutbox> processOutbox, TimeProvider time)
+        : base(Scheduler.For(time))
     {
-        (_engine, _outbox, _processOutbox, _onFailed) = (engine, outbox, processOutbox, onFailed);
-        _clock = new PumpClock(time, countsSleep: true);
-        _scheduler = Scheduler.For(time);
-        _timer = _scheduler.Time.CreateTimer(static pump => ((AgreementPump)pump!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        (_engine, _outbox, _processOutbox) = (engine, outbox, processOutbox);
+        Clock = new PumpClock(time, countsSleep: true);
+
+        // Waking has no effect on a running pump, which may already have checked the time and would then miss the deadline. The pump always rechecks the queue
+        // before it goes idle, so an empty item makes it run again.
+        _timer = new DeadlineTimer(Scheduler, Clock, () => Post(static (_, _) => { }, runInline: true));
     }
 
-    public PumpClock Clock => _clock;
+    public PumpClock Clock { get; }
 
-    public long Now => _clock.Ticks;
+    public long Now => Clock.Ticks;
 
-    /// <summary>Whether the pump is running, or is scheduled to run.</summary>
-    public bool IsBusy => Volatile.Read(ref _isRunning) != 0 && !_stopping;
+    /// <summary>The name of the register in errors.</summary>
+    public string Name { get; init; } = "register";
 
-    /// <summary>Completes when the pump has ended.</summary>
-    public Task Ended => _ended.Task;
-
-    public void Start()
-    {
-        _started = true;
-        Volatile.Write(ref _isRunning, 0);
-        Wake(runInline: false);
-    }
+    protected override bool HasWork => !_queue.IsEmpty;
 
     /// <summary>Queues an action for the pump. If <paramref name="runInline"/> is true, the action may run on this thread before the call returns.</summary>
     public void Post(Action<AgreementEngine, long> action, bool runInline = false)
     {
-        if (_stopping)
+        if (IsStopping)
         {
             return; // the pump has ended
         }
@@ -94,7 +77,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
     public bool TryPost(Action<AgreementEngine, long> action, int bytes)
     {
         bytes += ItemOverhead;
-        if (_stopping)
+        if (IsStopping)
         {
             return false;
         }
@@ -106,98 +89,67 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
         }
 
         _queue.Enqueue(new Item(action, bytes));
-        Wake(runInline: true);
+        Wake(inline: true);
         return true;
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Runs a function on the pump and returns its result.</summary>
+    public async Task<T> InvokeAsync<T>(Func<AgreementEngine, long, T> func, CancellationToken cancellationToken)
     {
-        _stopping = true;
-        Wake(runInline: false);
-        if (_started)
+        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post((engine, now) => answer.TrySetResult(func(engine, now)));
+        return await WaitAsync(answer.Task, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for a task that the pump completes.</summary>
+    /// <exception cref="GossipStateException">The pump ended first.</exception>
+    public async Task<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken)
+    {
+        await WaitAsync((Task)task, cancellationToken).ConfigureAwait(false);
+        return await task.ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="WaitAsync{T}"/>
+    public async Task WaitAsync(Task task, CancellationToken cancellationToken)
+    {
+        if (!task.IsCompleted)
         {
-            await _ended.Task.ConfigureAwait(false);
+            // Also wait for the end of the pump, because a call that is queued after its last batch never completes.
+            await Task.WhenAny(Strand.ResumeCall(task, CancellationToken.None), Ended).WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (!task.IsCompleted)
+            {
+                throw CreateStoppedException();
+            }
         }
 
-        _ended.TrySetResult(); // also for a pump that was never started
+        await task.ConfigureAwait(false);
+    }
 
+    public GossipStateException CreateStoppedException() => new($"A call to the {Name}", GossipNodeState.Stopped);
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync().ConfigureAwait(false);
         await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
-    void IThreadPoolWorkItem.Execute() => Run();
-
-    private void OnTimer()
+    protected override void Work()
     {
-        // Waking has no effect on a running pump, which may already have checked the time and would then miss the deadline. The pump always rechecks the queue
-        // before it goes idle, so an empty item makes it run again.
-        Volatile.Write(ref _armedFor, long.MaxValue);
-        _queue.Enqueue(new Item(static (_, _) => { }, 0));
-        Wake(runInline: true);
-    }
-
-    private void Wake(bool runInline)
-    {
-        if (Interlocked.Exchange(ref _isRunning, 1) != 0)
+        for (var i = 0; i < MaxBatches && !IsStopping && (i == 0 || HasWork); i++)
         {
-            return;
-        }
-
-        if (runInline)
-        {
-            Run();
-        }
-        else
-        {
-            _scheduler.Queue(this);
+            HandleBatch();
         }
     }
 
-    private void Run()
+    protected override void End(bool hasFailed)
     {
-        try
+        if (hasFailed)
         {
-            for (var i = 0; i < MaxBatches && !_stopping && (i == 0 || !_queue.IsEmpty); i++)
-            {
-                HandleBatch();
-            }
-        }
-        catch (Exception e)
-        {
-            // No input should cause an exception here. If an exception occurs anyway, the engine's state is unknown, so the node must stop voting.
-            _stopping = true;
             _outbox.Clear();
-            _onFailed(e);
         }
 
-        if (_stopping)
-        {
-            End();
-            return;
-        }
-
-        Interlocked.Exchange(ref _isRunning, 0);
-        if (_stopping || !_queue.IsEmpty)
-        {
-            Wake(runInline: false);
-        }
-    }
-
-    /// <summary>Completes all waiting calls, even if the engine fails again.</summary>
-    private void End()
-    {
-        try
-        {
-            _engine.Stop(Now);
-            _processOutbox(_outbox);
-        }
-        catch (Exception e)
-        {
-            _onFailed(e);
-        }
-        finally
-        {
-            _ended.TrySetResult();
-        }
+        _engine.Stop(Now);
+        _processOutbox(_outbox);
     }
 
     private void HandleBatch()
@@ -223,18 +175,7 @@ internal sealed class AgreementPump : IThreadPoolWorkItem, IAsyncDisposable
 
         _processOutbox(_outbox);
         _outbox.Clear();
-        Arm(_engine.NextDeadline);
-    }
-
-    private void Arm(long deadline)
-    {
-        // The timer is only ever moved earlier. Firing too early costs one empty batch, which is cheaper than resetting the timer for each message.
-        if (deadline < Volatile.Read(ref _armedFor))
-        {
-            Volatile.Write(ref _armedFor, deadline);
-            var wait = TimeSpan.FromTicks(Math.Max(deadline - Now, 0));
-            _timer.Change(wait + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
-        }
+        _timer.Arm(_engine.NextDeadline);
     }
 
     private readonly record struct Item(Action<AgreementEngine, long> Action, int Bytes);

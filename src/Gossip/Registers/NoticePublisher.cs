@@ -1,6 +1,6 @@
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Registers;
 
@@ -19,7 +19,7 @@ internal sealed class NoticePublisher : IAsyncDisposable
     private readonly SemaphoreSlim _due = new(0, 1);
     private readonly Lock _gate = new();
     private readonly RegisterFacts _keys;
-    private readonly ISystemFacts _facts;
+    private readonly INodeContext _node;
     private readonly Scheduler _scheduler;
     private readonly Action<MetadataLimitException> _onRefused;
     private readonly Task _run;
@@ -27,13 +27,12 @@ internal sealed class NoticePublisher : IAsyncDisposable
     private long _height = -1;
 
     /// <param name="keys">The keys under which the notice and the height are announced.</param>
-    /// <param name="facts">Announces the values.</param>
+    /// <param name="node">Announces the values.</param>
     /// <param name="onRefused">Called if the node's tags and metadata leave no room for the notice.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="stopped">Ends the publisher.</param>
-    public NoticePublisher(RegisterFacts keys, ISystemFacts facts, Action<MetadataLimitException> onRefused, TimeProvider time, CancellationToken stopped)
+    public NoticePublisher(RegisterFacts keys, INodeContext node, Action<MetadataLimitException> onRefused, CancellationToken stopped)
     {
-        (_keys, _facts, _onRefused, _scheduler) = (keys, facts, onRefused, Scheduler.For(time));
+        (_keys, _node, _onRefused, _scheduler) = (keys, node, onRefused, Scheduler.For(node.TimeProvider));
         _run = _scheduler.Start(() => RunAsync(stopped));
     }
 
@@ -89,13 +88,13 @@ internal sealed class NoticePublisher : IAsyncDisposable
             {
                 if (notice != announcedNotice)
                 {
-                    await _facts.SetAsync(_keys.Notice, notice.Encode(), stopped).ConfigureAwait(false);
+                    await _node.AnnounceAsync(_keys.Notice, notice.Encode(), stopped).ConfigureAwait(false);
                     announcedNotice = notice;
                 }
 
                 if (height > announcedHeight)
                 {
-                    await _facts.SetAsync(_keys.Height, (ulong)height, stopped).ConfigureAwait(false);
+                    await _node.AnnounceAsync(_keys.Height, (ulong)height, stopped).ConfigureAwait(false);
                     announcedHeight = height;
                 }
 

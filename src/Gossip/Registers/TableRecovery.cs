@@ -32,7 +32,7 @@ public sealed class TableRecovery
     public async Task<ImmutableArray<TableStoreReport>> SurveyAsync(CancellationToken cancellationToken = default)
     {
         var host = await _getHost(cancellationToken).ConfigureAwait(false);
-        return [.. (await host.SurveyAsync(recover: false, cancellationToken).ConfigureAwait(false)).Copies.Select(ToReport)];
+        return [.. (await host.Succession.SurveyAsync(recover: false, cancellationToken).ConfigureAwait(false)).Copies.Select(ToReport)];
     }
 
     /// <summary>
@@ -50,8 +50,8 @@ public sealed class TableRecovery
     public async Task<TableSuccession> RecoverAsync(CancellationToken cancellationToken = default)
     {
         var host = await _getHost(cancellationToken).ConfigureAwait(false);
-        var next = host.NextSuccessionAsync(cancellationToken);
-        _ = await host.SurveyAsync(recover: true, cancellationToken).ConfigureAwait(false);
+        var next = host.Succession.NextSuccessionAsync(cancellationToken);
+        _ = await host.Succession.SurveyAsync(recover: true, cancellationToken).ConfigureAwait(false);
         return await next.ConfigureAwait(false);
     }
 
@@ -65,7 +65,7 @@ public sealed class TableRecovery
     public async Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken = default)
     {
         var host = await _getHost(cancellationToken).ConfigureAwait(false);
-        return await host.NextSuccessionAsync(cancellationToken).ConfigureAwait(false);
+        return await host.Succession.NextSuccessionAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private static TableStoreReport ToReport(RegisterCopy copy) => new(

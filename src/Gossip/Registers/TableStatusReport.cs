@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Tables;
 
 namespace Gossip.Registers;
 
@@ -7,7 +6,7 @@ namespace Gossip.Registers;
 internal static class TableStatusReport
 {
     /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
-    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, ClusterView view, long now)
+    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterFacts keys, ClusterView view, long now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableAcceptorState.Serving);
@@ -18,7 +17,7 @@ internal static class TableStatusReport
             Acceptors = [.. acceptors.Select(voter => Describe(engine, setup, voter, now))],
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
-            KnownVersion = setup.Format is TableFormat ? KnownVersion(engine, view) : null,
+            KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
             Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : engine.DescribeStandbyTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
         };
@@ -48,12 +47,12 @@ internal static class TableStatusReport
             voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
     }
 
-    private static int? KnownVersion(AgreementEngine engine, ClusterView view)
+    private static int? KnownVersion(AgreementEngine engine, RegisterFacts keys, ClusterView view)
     {
-        var known = engine.Known is { State: TableState table, Lineage.IsNone: false } ? table.Version.Number : (int?)null;
+        var known = engine.Known is { State: var state, Lineage.IsNone: false } ? (int)state.Height : (int?)null;
         foreach (var member in view.Members)
         {
-            if (member.SystemFacts.TryGetValue(TableFacts.Version, out MetadataValue value) && value.TryGet(out ulong reported) && reported <= int.MaxValue
+            if (member.SystemFacts.TryGetValue(keys.Height, out MetadataValue value) && value.TryGet(out ulong reported) && reported <= int.MaxValue
                 && !(known >= (int)reported))
             {
                 known = (int)reported;

@@ -1,5 +1,3 @@
-using Gossip.Coordination;
-
 namespace Gossip.Registers;
 
 /// <summary>Takes the seat from a voter that an operator has given up. The request to the voters is repeated until they have changed.</summary>
@@ -8,40 +6,33 @@ internal static class VoterRemoval
     /// <summary>The pause between two requests. A change of the voters usually takes a few round trips and disk flushes.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Removes a node from the voters of the table, and of the lock store if there is one. Returns false if the node has no seat in either.</summary>
+    /// <summary>Removes a node from the voters of the registers. Returns false if the node has no seat in any of them.</summary>
     public static async Task<bool> RunAsync(
-        NodeId node, AgreementHost table, NodeCoordination coordination, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+        NodeId node, IReadOnlyList<AgreementHost> registers, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
-        List<(RegisterRole Role, AgreementHost Host)> registers = [(RegisterRole.Table, table)];
-        await table.ReadAsync(timeout, cancellationToken).ConfigureAwait(false); // proves a majority, and finds the current voters
-        if (await coordination.FindHostAsync(cancellationToken).ConfigureAwait(false) is { } locks)
-        {
-            await locks.Agreement.ReadAsync(timeout, cancellationToken).ConfigureAwait(false);
-            registers.Add((RegisterRole.Coordination, locks.Agreement));
-        }
-
         var hasSeat = false;
-        foreach (var (role, host) in registers)
+        foreach (var host in registers)
         {
+            await host.ReadAsync(timeout, cancellationToken).ConfigureAwait(false); // proves a majority, and finds the current voters
             var seat = (await host.GetStatusAsync(cancellationToken).ConfigureAwait(false)).Acceptors.FirstOrDefault(voter => voter.Node == node);
             hasSeat |= seat is not null;
             if (seat is { State: TableAcceptorState.Serving })
             {
                 throw new InvalidOperationException(
-                    $"Node {node.DisplayName} was not removed, because it is a serving voter of the {role.Name}. Stop the node first, "
+                    $"Node {node.DisplayName} was not removed, because it is a serving voter of the {host.Role.Name}. Stop the node first, "
                     + $"or restart it with {nameof(TableOptions)}.{nameof(TableOptions.Votes)} set to false.");
             }
         }
 
-        foreach (var (role, host) in registers)
+        foreach (var host in registers)
         {
             var startedAt = time.GetTimestamp();
-            while (await host.InvokeAsync((engine, _) => engine.RequestRemoval(node), cancellationToken).ConfigureAwait(false))
+            while (await host.Pump.InvokeAsync((engine, _) => engine.RequestRemoval(node), cancellationToken).ConfigureAwait(false))
             {
                 if (time.GetElapsedTime(startedAt) >= timeout)
                 {
-                    throw role.CreateUnavailableException(
-                        $"Node {node.DisplayName} was still a voter of the {role.Name} after {timeout}. It may have returned, "
+                    throw host.Role.CreateUnavailableException(
+                        $"Node {node.DisplayName} was still a voter of the {host.Role.Name} after {timeout}. It may have returned, "
                         + "the other voters may be unavailable, or they may run an older version of the library. "
                         + "Check the status of the voters, and try again.",
                         true);

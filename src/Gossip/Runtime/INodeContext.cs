@@ -1,66 +1,76 @@
-using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Transport;
 using Gossip.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Runtime;
 
-/// <summary>The services that messaging needs from its node. Thread-safe.</summary>
+/// <summary>
+/// All that a feature may use of its node. The other direction is <see cref="INodeService"/>. A feature can be created before the node starts; until then,
+/// the members that need an identity or a network throw <see cref="GossipStateException"/>. Thread-safe.
+/// </summary>
 internal interface INodeContext
 {
-    /// <summary>The latest view of the cluster. The node calls <c>OnViewChanged</c> when the view changes.</summary>
-    ClusterView View { get; }
+    GossipNodeState State { get; }
 
     NodeInstance Self { get; }
 
-    /// <summary>Throws <see cref="GossipStateException"/> if the node has not started, has left the cluster, or has stopped.</summary>
-    void ThrowIfNotMember();
+    /// <summary>The address at which other nodes reach this one.</summary>
+    NodeEndpoint Endpoint { get; }
+
+    /// <summary>The latest view of the cluster.</summary>
+    ClusterView View { get; }
+
+    /// <summary>The views of the cluster, from <see cref="ClusterView.Empty"/> before the start until the node stops.</summary>
+    Feed<ClusterView> Views { get; }
+
+    /// <summary>Whether members receive what this node announces by gossip. False for a client.</summary>
+    bool SpreadsFacts { get; }
 
     ulong ClusterHash { get; }
 
-    /// <summary>The protocol version that the node writes.</summary>
-    byte Version => PacketHeader.CurrentVersion;
-
-    /// <summary>Gets the header that starts every message packet from this node.</summary>
-    PacketHeader Header() => new(Version, PacketKind.Data, KeyId: 0, ClusterHash, Self);
-
     ITransport Transport { get; }
-
-    IBroadcastLink Broadcasts { get; }
 
     IClientLinks Clients { get; }
 
-    /// <summary>The hooks that receive events.</summary>
-    INodeHooks Hooks => NoHooks.Instance;
+    /// <summary>The largest datagram in bytes, including the packet header.</summary>
+    int MaxDatagramSize { get; }
 
-    /// <summary>The metrics for application messages, or null if there are none.</summary>
-    MessagingInstruments? Instruments => null;
+    /// <summary>Whether packets may be relayed through other members. False with TLS, whose certificate would identify the relay and not the sender.</summary>
+    bool MayRelay { get; }
 
     TimeProvider TimeProvider { get; }
 
     /// <summary>The logger of the node. It never throws.</summary>
     ILogger Logger { get; }
 
-    /// <summary>
-    /// Whether messages may be relayed through other members. False with TLS, because the connection's certificate would identify the relay and not the
-    /// sender.
-    /// </summary>
-    bool MayRelay => true;
+    INodeHooks Hooks { get; }
+
+    NodeMeter Meter { get; }
+
+    /// <summary>Cancelled when the node shuts down.</summary>
+    CancellationToken Stopped { get; }
+
+    /// <summary>Throws <see cref="GossipStateException"/> if the node has not started, has left the cluster, or has stopped.</summary>
+    void ThrowIfNotMember();
+
+    /// <summary>Gets the header for a packet of kind <see cref="PacketKind.Data"/> from this node.</summary>
+    PacketHeader Header();
 
     /// <summary>Runs work on another thread.</summary>
-    void Defer(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
-
-    /// <summary>Whether members receive what this node announces by gossip. False for a client.</summary>
-    bool SpreadsFacts => true;
+    void Defer(IThreadPoolWorkItem work);
 
     /// <summary>
-    /// Announces a value to all members by gossip. The value replaces the previous one for this key. Members read it from
-    /// <see cref="ClusterMember.SystemFacts"/>.
+    /// Gossips one of the library's own values, which members read from <see cref="ClusterMember.SystemFacts"/>. It replaces the previous value for the key.
+    /// Null removes the key.
     /// </summary>
-    Task AnnounceAsync(string key, MetadataValue value, CancellationToken cancellationToken) => Task.CompletedTask;
+    Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken);
 
-    /// <summary>The largest datagram in bytes, including the packet header.</summary>
-    int MaxDatagramSize { get; }
+    /// <summary>
+    /// Spreads bytes to all members by gossip, which may keep a reference to the memory. They arrive in <see cref="INodeService.OnBroadcast"/>. Returns false,
+    /// without sending, on a client, or if the bytes are too many for a rumour and the node keeps no broadcasts.
+    /// </summary>
+    ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken);
 }
 
 /// <summary>Sends to clients. A client does not appear in the cluster view, and can be reached only over a connection that it opened. Thread-safe.</summary>
@@ -73,15 +83,4 @@ internal interface IClientLinks
     /// Sends on the connection that a client used last. Returns false when the client has no connection, or when the connection's queue is full.
     /// </summary>
     bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet);
-}
-
-/// <summary>Spreads best-effort broadcasts by gossip.</summary>
-internal interface IBroadcastLink
-{
-    /// <summary>
-    /// Sends an encoded message to all members, which receive it in <c>OnBroadcast</c>. The link may keep a reference to the memory.
-    /// Returns false, without sending, if this node is a client. Also returns false if the message is too large for a rumour and
-    /// <see cref="MessagingOptions.BroadcastWindow"/> is 0.
-    /// </summary>
-    ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken);
 }

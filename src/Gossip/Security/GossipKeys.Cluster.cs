@@ -12,9 +12,6 @@ public sealed partial class GossipKeys
     /// </summary>
     private const int MaxConcurrency = 64;
 
-    /// <summary>Sends key changes to the other members. Set by the node that owns the keys.</summary>
-    internal IKeyCluster? Cluster { get; set; }
-
     /// <summary>Lists the keys of all members.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The keys of each member, by id and fingerprint. A member that does not answer within 5 seconds has an <see cref="MemberKeys.Error"/>.</returns>
@@ -245,7 +242,7 @@ public sealed partial class GossipKeys
     private IKeyCluster GetCluster()
     {
         ThrowIfNoKeys();
-        return Cluster ?? throw new GossipKeyException("These keys do not belong to a node. Use GossipNode.Keys.");
+        return _cluster ?? throw new GossipKeyException("These keys do not belong to a node. Use GossipNode.Keys.");
     }
 
     private MemberKeys GetLocalKeys(IKeyCluster cluster) => new(cluster.Self, KeyReport.Describe(_ring), null);

@@ -36,9 +36,10 @@ public sealed partial class GossipKeys
     private const int IdLength = 2;
 
     private readonly Lock _gate = new();
+    private readonly IKeyCluster? _cluster;
     private volatile KeyRing _ring;
 
-    internal GossipKeys(KeyRing ring) => _ring = ring;
+    internal GossipKeys(KeyRing ring, IKeyCluster? cluster = null) => (_ring, _cluster) = (ring, cluster);
 
     /// <summary>
     /// Gets the ids of all keys, with the primary key first. An id is two hexadecimal digits from a hash of the key, and is not secret. The list is empty if

@@ -1,4 +1,6 @@
 using Gossip.Messaging;
+using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Streams;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -15,13 +17,12 @@ public sealed partial class GossipStreams
 
     private PacketHeader Header => _host.Header() with { Kind = PacketKind.Stream };
 
-    /// <summary>Handles a received packet of kind <see cref="PacketKind.Stream"/>.</summary>
-    internal void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection connection)
+    void INodeService.OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
         var reader = new WireReader(packet[PacketHeader.Size..]);
         while (reader.Next())
         {
-            if (reader.Type == WireType.Bytes && !TryHandleMessage((MessageKind)reader.Field, header.Sender, reader.Bytes, connection))
+            if (reader.Type == WireType.Bytes && !TryHandleMessage((MessageKind)reader.Field, header.Sender, reader.Bytes, connection!))
             {
                 Counters.Dropped.Add();
                 _host.Logger.MalformedStreamFrame((MessageKind)reader.Field, header.Sender);
@@ -29,22 +30,15 @@ public sealed partial class GossipStreams
         }
     }
 
-    /// <summary>Handles a packet of kind <see cref="PacketKind.Stream"/> that could not be sent.</summary>
-    internal void OnUndeliverable(ReadOnlySpan<byte> packet) => _opener.OnUndeliverable(packet);
+    void INodeService.OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => _opener.OnUndeliverable(packet);
 
-    /// <summary>Resumes sending on a connection whose send queue has room again.</summary>
-    internal void OnSendSpaceAvailable(ITransportConnection connection)
+    void INodeService.OnLinkEvent(LinkEvent linkEvent)
     {
-        if (_links.TryGetValue(connection.Id, out var link))
+        if (linkEvent.Kind == LinkEventKind.HasRoom && _links.TryGetValue(linkEvent.Connection!.Id, out var link))
         {
             link.OnSendSpaceAvailable();
         }
-    }
-
-    /// <summary>Aborts the streams of a connection that has ended.</summary>
-    internal void OnDisconnected(ITransportConnection connection)
-    {
-        if (_links.TryRemove(connection.Id, out var link))
+        else if (linkEvent.Kind == LinkEventKind.Closed && _links.TryRemove(linkEvent.Connection!.Id, out link))
         {
             link.FailAll(StreamEnd.ConnectionLost, notifyPeer: false);
         }
@@ -53,7 +47,7 @@ public sealed partial class GossipStreams
     /// <summary>
     /// Aborts the streams with members that have died or restarted. Aborts all streams if this node has left or started a new generation.
     /// </summary>
-    internal void OnViewChanged(ClusterView view)
+    void INodeService.OnViewChanged(ClusterView view)
     {
         _opener.OnViewChanged(view);
         var hasLeft = view.Local.State is MemberState.Left or MemberState.Dead;

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using Gossip.Messaging;
 using Gossip.Runtime;
 using Gossip.Streams;
+using Gossip.Wire;
 
 namespace Gossip;
 
@@ -12,7 +13,7 @@ namespace Gossip;
     "Reliability",
     "CA1001",
     Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the node has stopped.")]
-public sealed partial class GossipStreams : IGossipStreams
+public sealed partial class GossipStreams : IGossipStreams, INodeService
 {
     private readonly AsyncLocal<GossipStream?> _currentStream = new(); // the stream whose handler is running in the current async flow
     private readonly INodeContext _host;
@@ -38,7 +39,10 @@ public sealed partial class GossipStreams : IGossipStreams
         _keepAlive = new StreamKeepAlive(host.TimeProvider, SendKeepAlives);
         _outputPipe = new PipeOptions(
             pauseWriterThreshold: options.SendBuffer, resumeWriterThreshold: options.SendBuffer / 2, useSynchronizationContext: false);
+        Counters.Register(host.Meter, _quota);
     }
+
+    PacketKind? INodeService.Packets => PacketKind.Stream;
 
     /// <summary>Gets the number of streams that are open or being opened, or whose handler is running.</summary>
     public int Count => _quota.Count;
@@ -131,7 +135,7 @@ public sealed partial class GossipStreams : IGossipStreams
     }
 
     /// <summary>
-    /// Excludes the calling stream handler from <see cref="DrainAsync"/>: a handler that stops the node would otherwise wait for itself.
+    /// Excludes the calling stream handler from <see cref="INodeService.DrainAsync"/>: a handler that stops the node would otherwise wait for itself.
     /// </summary>
     internal void ExcludeCaller()
     {
@@ -142,7 +146,7 @@ public sealed partial class GossipStreams : IGossipStreams
     /// Refuses new streams, and waits for the open streams to end. When <paramref name="deadline"/> is cancelled, aborts the remaining streams and
     /// cancels their handlers. Never throws.
     /// </summary>
-    internal async Task DrainAsync(CancellationToken deadline)
+    async Task INodeService.DrainAsync(CancellationToken deadline)
     {
         _stopping = true;
         try

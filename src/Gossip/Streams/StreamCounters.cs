@@ -1,3 +1,4 @@
+using Gossip.Runtime;
 using Gossip.Transport;
 
 namespace Gossip.Streams;
@@ -22,4 +23,15 @@ internal sealed class StreamCounters
 
     public Counter BytesIn;
     public Counter BytesOut;
+
+    public void Register(NodeMeter meter, StreamQuota quota)
+    {
+        meter.Gauge("gossip.streams", "{stream}", "Streams that are open or opening.", () => quota.Count);
+        meter.Counter("gossip.streams.opened", "{stream}", "Outgoing streams that another node accepted.", () => Opened.Value);
+        meter.Counter("gossip.streams.accepted", "{stream}", "Incoming streams that this node accepted.", () => Accepted.Value);
+        meter.Counter("gossip.streams.refused", "{stream}", "Incoming streams that this node refused.", () => Refused.Value);
+        meter.Counter("gossip.streams.aborted", "{stream}", "Streams that were aborted instead of being closed normally.", () => Aborted.Value);
+        meter.Counter("gossip.streams.received.bytes", "By", "Bytes received on streams.", () => BytesIn.Value);
+        meter.Counter("gossip.streams.sent.bytes", "By", "Bytes sent on streams.", () => BytesOut.Value);
+    }
 }

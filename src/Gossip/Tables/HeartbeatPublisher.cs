@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Gossip.Engine;
+using Gossip.Runtime;
 
 namespace Gossip.Tables;
 
@@ -8,7 +8,7 @@ namespace Gossip.Tables;
 /// after its row is removed. Thread-safe.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
-internal sealed class HeartbeatPublisher(ISystemFacts facts)
+internal sealed class HeartbeatPublisher(INodeContext node)
 {
     /// <summary>
     /// The maximum number of rows for which a node publishes heartbeats. A node usually has one row. The limit leaves room for the library's other facts.
@@ -49,7 +49,7 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
             var latest = previous?.Time > time ? previous.Time : time;
             var sequence = Interlocked.Increment(ref _sequence);
             _published[key] = new Published(latest, sequence, IsConfirmed: false);
-            await facts.SetAsync(GetFactKey(key), latest.ToUniversalTime(), cancellationToken).ConfigureAwait(false);
+            await node.AnnounceAsync(GetFactKey(key), latest.ToUniversalTime(), cancellationToken).ConfigureAwait(false);
             _published[key] = new Published(latest, sequence, IsConfirmed: true);
         }
         finally
@@ -73,7 +73,7 @@ internal sealed class HeartbeatPublisher(ISystemFacts facts)
         {
             foreach (var (key, _) in _published.Where(entry => entry.Value.Sequence <= sequence && table.Find(entry.Key) is null).ToArray())
             {
-                await facts.SetAsync(GetFactKey(key), null, cancellationToken).ConfigureAwait(false);
+                await node.AnnounceAsync(GetFactKey(key), null, cancellationToken).ConfigureAwait(false);
                 _published.Remove(key);
             }
         }

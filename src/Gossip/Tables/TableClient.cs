@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Gossip.Agreement;
 using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Tables;
 
@@ -14,26 +15,21 @@ internal sealed class TableClient : ITableClient
     private const string OperationName = "A call to the table";
     private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(1);
     private readonly IRegister _register;
-    private readonly ISystemFacts _facts;
+    private readonly INodeContext _node;
     private readonly TableVersionFloor _floor;
     private readonly TimeProvider _time;
     private readonly CancellationToken _stopped;
     private readonly SnapshotCache _snapshots = new();
-    private readonly TableVersionFeed _versions = new();
+    private readonly Feed<long> _versions = new(-1); // the highest version number that this node knows
     private readonly HeartbeatPublisher _heartbeats;
     private readonly WriteQueue _writes = new();
 
-    /// <param name="register">The register that holds the table.</param>
-    /// <param name="facts">The facts: key-value pairs that the library publishes by gossip for each member.</param>
-    /// <param name="options">The table options of the node.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="stopped">Cancelled when the node stops. After that, all calls fail.</param>
-    public TableClient(IRegister register, ISystemFacts facts, TableOptions options, TimeProvider time, CancellationToken stopped)
+    public TableClient(IRegister register, INodeContext node, TableOptions options)
     {
-        (_register, _facts, _time, _stopped) = (register, facts, time, stopped);
+        (_register, _node, _time, _stopped) = (register, node, node.TimeProvider, node.Stopped);
         (Timeout, _floor) = (options.OperationTimeout, options.VersionFloor);
-        _heartbeats = new HeartbeatPublisher(facts);
-        stopped.UnsafeRegister(static feed => ((TableVersionFeed)feed!).Complete(), _versions);
+        _heartbeats = new HeartbeatPublisher(node);
+        _stopped.UnsafeRegister(static feed => ((Feed<long>)feed!).Complete(), _versions);
     }
 
     /// <summary>The timeout of each call. Tests shorten it for the calls that must time out.</summary>
@@ -80,7 +76,7 @@ internal sealed class TableClient : ITableClient
         // On success, return the row that this caller wrote, not the latest row that this node knows. The latest row may be another caller's, and the next swap
         // would then overwrite a value that this caller never saw.
         return await WriteAsync(change, seen.Version, key, value.Length, cancellationToken).ConfigureAwait(false) is { } version
-            ? new TableSwap(succeeded: true, _snapshots.GetSnapshot(version, key, new StoredRow(value, version.Stamp, isTerminal), _facts.View))
+            ? new TableSwap(succeeded: true, _snapshots.GetSnapshot(version, key, new StoredRow(value, version.Stamp, isTerminal), _node.View))
             : new TableSwap(succeeded: false, (await GetNewerSnapshotAsync(seen.Version, cancellationToken).ConfigureAwait(false)).FilterByKey(key));
     }
 
@@ -137,7 +133,7 @@ internal sealed class TableClient : ITableClient
     {
         TableChecks.ValidateKey(key);
         ThrowIfStopped();
-        if (!_facts.SpreadsFacts)
+        if (!_node.SpreadsFacts)
         {
             throw new NotSupportedException(
                 "This node is a client, and clients publish nothing by gossip, so no member would receive the heartbeat. Call HeartbeatAsync on a member.");
@@ -185,12 +181,12 @@ internal sealed class TableClient : ITableClient
         {
             cancellationToken.ThrowIfCancellationRequested();
             var isFeedOpen = _versions.Read(out _, out var next);
-            var view = _facts.View;
+            var areViewsOpen = _node.Views.Read(out var view, out var nextView);
             _versions.Advance(_snapshots.Observe(view));
             _versions.Advance(_register.Known is { State: TableState table } ? table.Version.Number : -1);
-            if (_versions.Latest > seen)
+            if (_versions.Current > seen)
             {
-                seen = (int)_versions.Latest;
+                seen = (int)_versions.Current;
                 yield return seen;
             }
             else if (!isFeedOpen)
@@ -199,11 +195,8 @@ internal sealed class TableClient : ITableClient
             }
             else
             {
-                // During shutdown, ChangeAfter can complete without a new view before the version feed has ended. Then wait only for the feed, so that the loop
-                // does not spin.
-                var viewChanged = _facts.ChangeAfter(view);
-                var isLastView = viewChanged.IsCompleted && ReferenceEquals(view, _facts.View);
-                await (isLastView ? next : Task.WhenAny(next, viewChanged)).WaitAsync(cancellationToken).ConfigureAwait(false);
+                // During shutdown, the views can end before the versions do. Then wait only for the latter, so that the loop does not spin.
+                await (areViewsOpen ? Task.WhenAny(next, nextView) : next).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -226,7 +219,7 @@ internal sealed class TableClient : ITableClient
         ThrowIfStopped();
         var heartbeatSequence = _heartbeats.Sequence;
         var value = await _register.ReadAsync(timeout, cancellationToken).ConfigureAwait(false);
-        var table = _snapshots.GetSnapshot(value, _facts.View);
+        var table = _snapshots.GetSnapshot(value, _node.View);
         _versions.Advance(table.Version.Number);
         _writes.RecordVersion(value.Lineage.Incarnation, ((TableState)value.State).Version.Stamp);
         await _heartbeats.RemoveOrphansAsync(table, heartbeatSequence, cancellationToken).ConfigureAwait(false);
@@ -340,7 +333,7 @@ internal sealed class TableClient : ITableClient
     /// </summary>
     private async ValueTask<TableSnapshot> GetNewerSnapshotAsync(TableVersion seen, CancellationToken cancellationToken) =>
         _register.Known is { State: TableState table } known && table.Version.Stamp > seen.Stamp
-            ? _snapshots.GetSnapshot(known, _facts.View)
+            ? _snapshots.GetSnapshot(known, _node.View)
             : await ReadAsync(Timeout, cancellationToken).ConfigureAwait(false);
 
     private static StoredRow? FindHiddenRow(RegisterValue value) => ((TableState)value.State).Rows.GetValueOrDefault(TableState.HiddenKey);

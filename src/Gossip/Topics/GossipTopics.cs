@@ -8,7 +8,7 @@ using Gossip.Topics;
 namespace Gossip;
 
 /// <inheritdoc cref="IGossipTopics"/>
-public sealed class GossipTopics : IGossipTopics
+public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
 {
     /// <summary>
     /// The maximum number of distinct subscriptions on one node: 1024. Subscriptions with the same pattern and queue group count as one. Their total
@@ -19,34 +19,34 @@ public sealed class GossipTopics : IGossipTopics
     private readonly INodeContext _host;
     private readonly MessageTypeRegistry _types;
     private readonly MessagingOptions _options;
-    private readonly Action _throwIfStopping;
+    private readonly GossipMessaging _messages;
     private readonly LocalSubscriptions _local = new();
     private readonly InterestTracker _tracker;
     private readonly InterestAnnouncer _announcer;
     private readonly ClientSubscriptions _clientSubscriptions;
     private readonly LocalPublications _localPublications;
     private readonly TopicPublisher _publisher;
-    private readonly OutboundPipeline _outbound;
     private readonly CancellationToken _stopped;
 
-    internal GossipTopics(GossipMessaging messages, TopicParts parts)
+    internal GossipTopics(INodeContext host, GossipMessaging messages, MessagingOptions options)
     {
-        (_host, _types, _options, _throwIfStopping, _stopped) = (parts.Host, parts.Types, parts.Options, parts.ThrowIfStopping, parts.Stopped);
-        _outbound = parts.Outbound;
-        _tracker = new InterestTracker(_host, parts.Sender, _stopped);
-        _announcer = new InterestAnnouncer(_host, parts.Sender, _local, _stopped);
-        _clientSubscriptions = new ClientSubscriptions(_host, parts.Sender, _local, _stopped);
-        var proxies = new ClientProxies(_host, parts.Sender, _local, _announcer, _stopped);
-        var delivery = new TopicDelivery(_host, _local, _types, parts.Pipeline, messages.Counters, Counters, sender =>
+        (_host, _messages, _types, _options, _stopped) = (host, messages, messages.Types, options, messages.Stopped);
+        _tracker = new InterestTracker(_host, messages.Sender, _stopped);
+        _announcer = new InterestAnnouncer(_host, messages.Sender, _local, _stopped);
+        _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _stopped);
+        var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
+        var delivery = new TopicDelivery(_host, _local, _types, messages.Pipeline, messages.Counters, Counters, sender =>
             _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
         _localPublications = new LocalPublications(_host, delivery, _options, _stopped);
-        _publisher = new TopicPublisher(_host, parts.Sender, _local, _localPublications, _tracker, _types, Counters);
+        _publisher = new TopicPublisher(_host, messages.Sender, _local, _localPublications, _tracker, _types, Counters);
         messages.AddHandler(TopicMessage.Interests, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnInterests(context)));
         messages.AddHandler(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnChanges(context)));
         messages.AddHandler(TopicMessage.GetInterests, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(_local.Encoded)));
         messages.AddHandler(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnInterestsAsync(context));
         messages.AddHandler(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnChangesAsync(context));
         messages.AddHandler(TopicMessage.Publication, MessageVerb.Message, delivery.OnMessageAsync);
+        messages.AddGuest(this);
+        Counters.Register(host.Meter, this, messages.Counters.Instruments!);
     }
 
     internal TopicCounters Counters { get; } = new();
@@ -130,34 +130,31 @@ public sealed class GossipTopics : IGossipTopics
     {
         TopicSyntax.ThrowIfInvalidTopic(topic);
         MessageTypeNumber.Checked(type);
-        _throwIfStopping();
+        _messages.ThrowIfStopping();
         options ??= SendOptions.Default;
-        return _host.Instruments is { IsEnabled: true } instruments
+        return _messages.Counters.Instruments is { IsEnabled: true } instruments
             ? PublishMeasuredAsync(instruments, topic, type, payload, options, cancellationToken)
             : PublishUnmeasuredAsync(topic, type, payload, options, cancellationToken);
     }
 
-    internal void OnViewChanged()
+    void INodeService.OnViewChanged(ClusterView view)
     {
         _tracker.OnViewChanged();
         _announcer.OnViewChanged();
         _clientSubscriptions.OnViewChanged();
     }
 
-    /// <summary>Excludes a handler from <see cref="WhenIdle"/>. A handler that awaits that task would otherwise wait for itself.</summary>
-    internal void Exclude(HandlerSlot slot) => _localPublications.Exclude(slot);
+    void IMessagingGuest.Exclude(HandlerSlot slot) => _localPublications.Exclude(slot);
 
     /// <summary>Withdraws the subscriptions of a client before it stops. A member needs no withdrawal, because gossip announces that it leaves.</summary>
-    internal Task WithdrawClientSubscriptionsAsync(CancellationToken deadline) => _clientSubscriptions.WithdrawAllAsync(deadline);
+    Task IMessagingGuest.WithdrawAsync(CancellationToken deadline) => _clientSubscriptions.WithdrawAllAsync(deadline);
 
-    /// <summary>Completes when no local handler is running or queued for a publication that this node sent.</summary>
-    internal Task WhenIdle() => _localPublications.WhenIdle();
+    Task IMessagingGuest.WhenIdle() => _localPublications.WhenIdle();
 
-    /// <summary>Stops delivering this node's own publications to its local subscriptions.</summary>
-    internal void Close() => _localPublications.Close();
+    void IMessagingGuest.Close() => _localPublications.Close();
 
     private ValueTask<PublishResult> PublishUnmeasuredAsync(
-        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) => _outbound.IsEmpty
+        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) => _messages.Outbound.IsEmpty
         ? PublishCoreAsync(topic, type, payload, options, cancellationToken)
         : PublishWithMiddlewareAsync(topic, type, payload, options, cancellationToken);
 
@@ -184,7 +181,7 @@ public sealed class GossipTopics : IGossipTopics
             Delivery = options.Delivery,
             Timeout = options.Timeout,
         };
-        var result = await _outbound.RunAsync(message, SendAsync, cancellationToken).ConfigureAwait(false);
+        var result = await _messages.Outbound.RunAsync(message, SendAsync, cancellationToken).ConfigureAwait(false);
         return result.Published
             ?? throw new InvalidOperationException(
                 "An outbound middleware returned no PublishResult for a publication. Return the result of next, or an OutboundResult with a PublishResult.");
@@ -204,7 +201,7 @@ public sealed class GossipTopics : IGossipTopics
 
     private ValueTask<PublishResult> PublishCoreAsync(
         string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
-        _host.Hooks.Wants<TopicPublished>()
+        _host.Hooks.Wants(typeof(TopicPublished))
             ? PublishAndReportAsync(topic, type, payload, options, cancellationToken)
             : _publisher.PublishAsync(topic, type, payload, options, cancellationToken);
 
@@ -219,7 +216,7 @@ public sealed class GossipTopics : IGossipTopics
     private async Task<TopicSubscription> AddAsync(string pattern, ITopicConsumer consumer, SubscribeOptions options, CancellationToken cancellationToken)
     {
         TopicSyntax.ThrowIfInvalidPattern(pattern);
-        _throwIfStopping();
+        _messages.ThrowIfStopping();
         cancellationToken.ThrowIfCancellationRequested();
         var subscription = new TopicSubscription(new Interest(pattern, options.QueueGroup), consumer, withdrawn => WithdrawAsync(withdrawn, options.Timeout));
         var version = _local.Add(subscription);
@@ -266,7 +263,7 @@ public sealed class GossipTopics : IGossipTopics
         _host.Hooks.Publish(new TopicUnsubscribed(subscription.Interest.Pattern, subscription.Interest.Group));
         try
         {
-            _throwIfStopping();
+            _messages.ThrowIfStopping();
             await AnnounceAsync(version, timeout, _stopped).ConfigureAwait(false);
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)
@@ -293,14 +290,3 @@ public sealed class GossipTopics : IGossipTopics
         }
     }
 }
-
-/// <summary>The parts of messaging that topics need.</summary>
-internal sealed record TopicParts(
-    INodeContext Host,
-    MessageTypeRegistry Types,
-    MessagingOptions Options,
-    InboundPipeline Pipeline,
-    OutboundPipeline Outbound,
-    MessageSender Sender,
-    Action ThrowIfStopping,
-    CancellationToken Stopped);

@@ -1,3 +1,6 @@
+using Gossip.Messaging;
+using Gossip.Runtime;
+
 namespace Gossip.Topics;
 
 /// <summary>The counters behind the topic metrics. They count from the start of the node.</summary>
@@ -15,6 +18,18 @@ internal sealed class TopicCounters
 
     /// <summary>The number of times that a publication failed over to the next node of a queue group.</summary>
     public long Failovers => Interlocked.Read(ref _failovers);
+
+    public void Register(NodeMeter meter, GossipTopics topics, MessagingInstruments labels)
+    {
+        meter.Counter("gossip.topics.published", "{message}", "Publications that this node sent, including those without a subscriber.", () => Published);
+        meter.Counter("gossip.topics.delivered", "{message}",
+            "Publications handled on this node, counted once for each subscription that handled them.", () => Delivered);
+        meter.Counter("gossip.topics.failovers", "{message}", "Times that a publication was retried on another node of a queue group.", () => Failovers);
+        meter.Gauge("gossip.topics.subscriptions", "{subscription}", "Distinct subscriptions on this node.", () => topics.SubscriptionCount);
+        meter.Gauge("gossip.topics.known", "{member}", "Members whose subscriptions this node knows.", () => topics.KnownMemberCount);
+        meter.Gauge("gossip.topics.waiting", "{message}", "Publications that are queued in subscription inboxes, by subscription pattern.",
+            MessagingInstruments.TopicTag, () => topics.Inboxes.Select(inbox => (labels.LabelOf(inbox.Pattern), inbox.Waiting)));
+    }
 
     public void CountPublished() => Interlocked.Increment(ref _published);
 

@@ -101,7 +101,7 @@ internal sealed class TopicDelivery(
 
     private async ValueTask<Answer> HandleAsync(TopicSubscription subscription, MessageContext context, CancellationToken cancellationToken)
     {
-        if (host.Instruments is not { IsEnabled: true } instruments)
+        if (messagingCounters.Instruments is not { IsEnabled: true } instruments)
         {
             return await HandleUnmeasuredAsync(subscription, context, cancellationToken).ConfigureAwait(false);
         }

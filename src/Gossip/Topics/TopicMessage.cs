@@ -14,7 +14,7 @@ internal static class TopicMessage
     public const int GetInterests = 17;
 
     /// <summary>A message that carries a publication.</summary>
-    public const int Publication = 18;
+    public const int Publication = MessageTypeNumber.Publication;
 
     /// <summary>
     /// A request that carries all of a client's subscriptions. The reply is the latest version of these subscriptions that all members have

@@ -7,6 +7,12 @@ internal static class FrameFormat
 {
     public const int LengthSize = sizeof(uint);
 
+    /// <summary>The largest frame that a node sends, in bytes.</summary>
+    public const int MaxSize = 4 << 20;
+
+    /// <summary>The largest payload of a frame. The rest is room for headers and encryption.</summary>
+    public const int MaxPayloadSize = MaxSize - (8 << 10);
+
     public static void Write(Span<byte> destination, ReadOnlySpan<byte> packet)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(destination, (uint)packet.Length);

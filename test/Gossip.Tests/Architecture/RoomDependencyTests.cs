@@ -41,7 +41,8 @@ public sealed partial class RoomDependencyTests
                     && Outermost(Find(model ??= compilation.GetSemanticModel(tree), name)) is { } type
                     && type.DeclaringSyntaxReferences is [var declaration, ..]
                     && RoomOf(declaration.SyntaxTree) is var used && IsForbidden(used)
-                    && !IsNameOfPublicType(name, type))
+                    && !IsNameOfPublicType(name, type)
+                    && !IsStreamInResultOfMiddleware(name, type))
                 {
                     violations.Add($"{FileOf(tree)} uses {type.Name} of {used}. {room} may use: {string.Join(", ", mayUse)}.");
                 }
@@ -102,6 +103,10 @@ public sealed partial class RoomDependencyTests
     /// <summary>An error message may name what a user can set or call in any room.</summary>
     private static bool IsNameOfPublicType(SimpleNameSyntax name, INamedTypeSymbol type) => type.DeclaredAccessibility == Accessibility.Public
         && name.Ancestors().Any(static node => node is InvocationExpressionSyntax { Expression: IdentifierNameSyntax { Identifier.Text: "nameof" } });
+
+    /// <summary>One chain of middleware serves messages and streams, so its released result type names both.</summary>
+    private static bool IsStreamInResultOfMiddleware(SimpleNameSyntax name, INamedTypeSymbol type) =>
+        type.Name == nameof(GossipStream) && name.FirstAncestorOrSelf<TypeDeclarationSyntax>()?.Identifier.Text == nameof(OutboundResult);
 
     private static INamedTypeSymbol? Outermost(ISymbol? symbol)
     {

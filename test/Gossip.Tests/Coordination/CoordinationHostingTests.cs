@@ -16,7 +16,7 @@ public sealed class CoordinationHostingTests
     public async Task Register_exists_from_the_first_use_on_and_all_nodes_share_it()
     {
         await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
-        Assert.All(nodes.Nodes, node => Assert.Null(node.Runtime.Coordination!.Host));
+        Assert.All(nodes.Nodes, node => Assert.Null(node.Coordination.Host));
         Assert.False(Directory.Exists(Path.Combine(nodes.DirectoryOf(0), "coordination")));
 
         Assert.Null(await nodes[0].GetCoordinationStatusAsync(Token));
@@ -25,7 +25,7 @@ public sealed class CoordinationHostingTests
         var version = (await nodes[0].Table.ReadAllAsync(Token)).Version;
         Assert.Equal(CoordinationOutcome.Done, (await CoordinationNodes.SetAsync(nodes[1], "color", "blue")).Outcome);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(nodes[2], "color"));
-        await Awaiting.UntilAsync(() => nodes.Nodes.All(static node => node.Runtime.Coordination!.Host is not null));
+        await Awaiting.UntilAsync(() => nodes.Nodes.All(static node => node.Coordination.Host is not null));
 
         var table = await nodes[0].Table.ReadAllAsync(Token);
         Assert.Equal((version.Number + 1, 0), (table.Version.Number, table.Rows.Length));
@@ -66,7 +66,7 @@ public sealed class CoordinationHostingTests
         var node = await cluster.AddAsync(cluster.Options(static options => options.Table = new TableOptions()), isSystemClock ? null : new OwnClock(), Token);
         await CoordinationNodes.LockAsync(node);
 
-        Assert.Equal(isSystemClock, node.Runtime.Coordination!.Host!.Agreement.Clock.Now.BootTicks > 0);
+        Assert.Equal(isSystemClock, node.Coordination.Host!.Agreement.Pump.Clock.Now.BootTicks > 0);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class CoordinationHostingTests
     {
         await using var nodes = await CoordinationNodes.StartAsync();
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
-        var table = nodes[0].Runtime.Table!;
+        var table = nodes[0].TableOrNull!;
         var row = CoordinationRow.Read((await table.Client.ReadHiddenRowAsync(Token))!.Value.Span)!;
 
         await table.Agreement.ChangeAsync(TableFormat.Encode(new ClearTable()), TimeSpan.FromMinutes(1), Token);
@@ -101,15 +101,15 @@ public sealed class CoordinationHostingTests
     {
         await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
-        await Awaiting.UntilAsync(() => nodes[0].Runtime.Coordination!.Host is not null);
-        var store = nodes[0].Runtime.Coordination!.Host!.Agreement.Setup.Acceptor.Store;
-        Assert.Equal(nodes[0].Runtime.Table!.Agreement.Setup.Acceptor.Store, store);
+        await Awaiting.UntilAsync(() => nodes[0].Coordination.Host is not null);
+        var store = nodes[0].Coordination.Host!.Agreement.Setup.Acceptor.Store;
+        Assert.Equal(nodes[0].TableOrNull!.Agreement.Setup.Acceptor.Store, store);
         await nodes.KillAsync(nodes[0]);
         Directory.Delete(Path.Combine(nodes.DirectoryOf(0), "coordination"), recursive: true);
 
         var restarted = await nodes.StartVoterAsync(0, isDurable: true);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(restarted, "color"));
-        Assert.NotEqual(store, restarted.Runtime.Coordination!.Host!.Agreement.Setup.Acceptor.Store);
+        Assert.NotEqual(store, restarted.Coordination.Host!.Agreement.Setup.Acceptor.Store);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class CoordinationHostingTests
             await using var cluster = new LocalCluster();
             var node = await cluster.AddAsync(static options => options.Table = new TableOptions());
             await CoordinationNodes.SetAsync(node, "color", "blue");
-            var host = node.Runtime.Coordination!.Host!;
+            var host = node.Coordination.Host!;
             var (begun, isHalf) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
             var watches = Enumerable.Range(0, Watches).Select(_ => Task.Run(WatchAsync, Token)).ToList();
             await isHalf.Task.InTime();

@@ -55,7 +55,7 @@ internal static class CoordinationNodes
         {
             foreach (var node in nodes.Nodes)
             {
-                coordinator = node.Runtime.Coordination?.Host is { } host && await host.Agreement.InvokeAsync(static (engine, _) => engine.IsLeading, Token) ? node : coordinator;
+                coordinator = node.CoordinationOrNull?.Host is { } host && await host.Agreement.Pump.InvokeAsync(static (engine, _) => engine.IsLeading, Token) ? node : coordinator;
             }
 
             return coordinator is not null;

@@ -183,12 +183,12 @@ public sealed class GossipLocksTests
     {
         await (await _ann.Locks.AcquireAsync("x", cancellationToken: Token)).DisposeAsync();
         var held = await _ann.Locks.AcquireAsync("y", cancellationToken: Token);
-        Assert.Equal((2, 1, 0), (_ann.Locks.Usage.Acquired, _ann.Locks.Usage.Held, _ann.Locks.Usage.Lost));
+        Assert.Equal((2, 1, 0), (_ann.Locks.Usage.Acquired.Value, _ann.Locks.Usage.Held.Value, _ann.Locks.Usage.Lost.Value));
 
         _ann.Node.End();
         await Awaiting.UntilAsync(() => _ann.Events.Count == 4);
         await held.DisposeAsync();
-        Assert.Equal((0, 1), (_ann.Locks.Usage.Held, _ann.Locks.Usage.Lost));
+        Assert.Equal((0, 1), (_ann.Locks.Usage.Held.Value, _ann.Locks.Usage.Lost.Value));
         Assert.Equal([("x", false), ("y", true)], _ann.Events.OfType<LockEnded>().Select(static end => (end.Name, end.IsLost)));
         Assert.Equal(["x", "y"], _ann.Events.OfType<LockAcquired>().Select(static got => got.Name));
     }

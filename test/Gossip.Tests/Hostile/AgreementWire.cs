@@ -224,7 +224,7 @@ internal sealed class AgreementWire
                 BootstrapTiming = new BootstrapTiming { MissingNodesTimeout = TimeSpan.Zero, NoticeTimeout = TimeSpan.Zero, Stagger = TimeSpan.FromMilliseconds(20) },
             };
             Engine = new AgreementEngine(setup, new Acceptor(store), Outbox);
-            Links = new AgreementLinks(null!, null!, null!, Self, null!, TableFormat.Instance, RegisterRole.Table); // it only reads
+            Links = new AgreementLinks(new StubContext(), Self, TableFormat.Instance, NodeTable.Role); // it only reads
         }
 
         public int Index { get; }

@@ -28,6 +28,7 @@ public sealed class NetworkOutageTests
             foreach (var end in ends)
             {
                 end.Pump.Start();
+                end.Start(end.Pump);
                 await end.DoAsync((engine, now) =>
                 {
                     engine.Start(now, joining: false);
@@ -42,7 +43,7 @@ public sealed class NetworkOutageTests
 
             SetDown(network, ends, down: false);
             await AllSeeAsync(ends, MemberState.Alive);
-            Assert.All(ends, end => Assert.False(end.Owner.Failure.Task.IsCompleted));
+            Assert.All(ends, end => Assert.False(end.Pump.Ended.IsCompleted));
         }
         finally
         {
@@ -86,14 +87,12 @@ public sealed class NetworkOutageTests
         {
             _inner = network.Bind(TestNodes.Endpoint(name));
             Id = TestNodes.Id(name);
-            Pump = new Pump(this, TestNodes.Options(name, name) with { Timing = ProtocolTiming.Local }, Owner, TimeProvider.System);
+            Pump = new Pump(this, TestNodes.Options(name, name) with { Timing = ProtocolTiming.Local }, TimeProvider.System);
         }
 
         public NodeId Id { get; }
 
         public Pump Pump { get; }
-
-        public ScriptedOwner Owner { get; } = new();
 
         public bool Down { get; set; }
 

@@ -12,7 +12,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>The messaging of a node, without its other parts.</summary>
-internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClientLinks
+internal sealed class TestNode : StubContext, ITransport, IClientLinks
 {
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _deferred = new();
     private readonly TestNetwork _network;
@@ -26,8 +26,9 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
         LocalEndpoint = endpoint;
         Tags = [.. tags];
         TimeProvider = cluster.Clock;
-        View = new ClusterView(0, Describe(this), [Describe(this)]);
-        Messages = new GossipMessaging(this, Types, options ?? new MessagingOptions());
+        Views.Publish(new ClusterView(0, Describe(this), [Describe(this)]));
+        Messages = new GossipMessaging(this, Types, options ??= new MessagingOptions());
+        Topics = new GossipTopics(this, Messages, options);
         Types.Register(200, TestJson.Default.Order);
         Types.Register(201, TestJson.Default.Receipt);
         network.Join(this);
@@ -39,18 +40,16 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
 
     public GossipMessaging Messages { get; }
 
+    public GossipTopics Topics { get; }
+
     public ImmutableSortedSet<string> Tags { get; }
 
-    public MemberState State { get; set; } = MemberState.Alive;
+    public new MemberState State { get; set; } = MemberState.Alive;
 
     public NodeId Id => Self.Id;
 
     /// <summary>The facts that the node announces. Others see them with the next view.</summary>
     public MetadataMap Facts { get; private set; } = MetadataMap.Empty;
-
-    public ClusterView View { get; private set; }
-
-    public NodeInstance Self { get; }
 
     /// <summary>
     /// Whether work for other threads waits until <see cref="DoDeferred"/>, so that messages share frames. Otherwise it runs at once.
@@ -60,7 +59,7 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
     /// <summary>The features that other nodes see.</summary>
     public string[] Features { get; set; }
 
-    public void Defer(IThreadPoolWorkItem work)
+    public override void Defer(IThreadPoolWorkItem work)
     {
         if (Gathers)
         {
@@ -80,30 +79,11 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
         return some;
     }
 
-    public void ThrowIfNotMember()
-    {
-        // A test node always takes part.
-    }
-
-    public ulong ClusterHash { get; init; } = 0xC1;
-
-    public ITransport Transport => this;
-
-    public IBroadcastLink Broadcasts => this;
-
-    public IClientLinks Clients => this;
-
-    public TimeProvider TimeProvider { get; }
-
-    public ILogger Logger { get; set => field = new SafeLogger(value); } = NullLogger.Instance;
-
     /// <summary>The number of frames for which the transport throws an exception.</summary>
     public int Failures { get; set; }
 
     /// <summary>The error of connections that a frame waits for.</summary>
     public Exception? ConnectionError { get; set; }
-
-    public int MaxDatagramSize => 1200;
 
     public NodeEndpoint LocalEndpoint { get; }
 
@@ -120,8 +100,9 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
     public void See(long version, IEnumerable<TestNode> nodes)
     {
         var members = nodes.Where(node => node == this || !node.IsClient).OrderBy(node => node.Id).Select(node => Describe(node)).ToImmutableArray();
-        View = new ClusterView(version, Describe(this), members);
+        Views.Publish(new ClusterView(version, Describe(this), members));
         Messages.OnViewChanged(View);
+        ((INodeService)Topics).OnViewChanged(View);
     }
 
     /// <summary>Whether unknown nodes count as clients whose connections accept nothing.</summary>
@@ -135,7 +116,7 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
     /// <summary>Whether the node is a client itself, which no other node has in its view.</summary>
     public bool IsClient { get; set; }
 
-    public bool SpreadsFacts => !IsClient;
+    public override bool SpreadsFacts => !IsClient;
 
     public bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet) =>
         to == Client && (Cluster.Nodes.Find(node => node.Self == to) is not { } client || _network.Send(this, client.LocalEndpoint, packet, isFrame: true));
@@ -185,7 +166,7 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
     {
     }
 
-    public ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken)
+    public override ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken)
     {
         if (envelope.Length > MaxBroadcast)
         {
@@ -201,9 +182,9 @@ internal sealed class TestNode : INodeContext, ITransport, IBroadcastLink, IClie
         return ValueTask.FromResult(true);
     }
 
-    public Task AnnounceAsync(string key, MetadataValue value, CancellationToken cancellationToken)
+    public override Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken)
     {
-        Facts = MetadataMap.Empty.With([Fact.Create(FactKind.System, key, value, (ulong)TimeProvider.GetTimestamp() + 1)]);
+        Facts = MetadataMap.Empty.With([Fact.Create(FactKind.System, key, value!.Value, (ulong)TimeProvider.GetTimestamp() + 1)]);
         return Task.CompletedTask;
     }
 

@@ -197,7 +197,7 @@ internal sealed class LocalCluster(Action<GossipOptions>? configureAll = null) :
         {
             for (var i = 0; i < voters.Length; i++)
             {
-                if (await voters[i].Runtime.Table!.Agreement.InvokeAsync(static (engine, _) => engine.IsLeading, CancellationToken.None))
+                if (await voters[i].TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.IsLeading, CancellationToken.None))
                 {
                     Kills++;
                     await KillAsync(voters[i]);

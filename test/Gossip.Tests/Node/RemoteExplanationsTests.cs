@@ -43,7 +43,7 @@ public sealed class RemoteExplanationsTests
     [Fact]
     public void Answer_returns_whole()
     {
-        var read = RemoteExplanations.Read(RemoteExplanations.Encode(Told), Told with { Evidence = [], Accusers = [], DeclaredDeadBy = null })!;
+        var read = Explanations.Read(Explanations.Encode(Told), Told with { Evidence = [], Accusers = [], DeclaredDeadBy = null })!;
 
         Assert.Equal((Told.Since, Told.DeclaredDeadBy), (read.Since, read.DeclaredDeadBy));
         Assert.Equal(Told.Accusers, read.Accusers);
@@ -53,19 +53,19 @@ public sealed class RemoteExplanationsTests
     [Fact]
     public void Damaged_answer_is_refused_or_read_without_an_exception()
     {
-        var encoded = RemoteExplanations.Encode(Told);
+        var encoded = Explanations.Encode(Told);
         for (var i = 0; i < encoded.Length; i++)
         {
             for (var bit = 0; bit < 8; bit++)
             {
                 var damaged = encoded.ToArray();
                 damaged[i] ^= (byte)(1 << bit);
-                _ = RemoteExplanations.Read(damaged, Told);
+                _ = Explanations.Read(damaged, Told);
             }
 
-            _ = RemoteExplanations.Read(encoded.AsSpan(0, i), Told);
+            _ = Explanations.Read(encoded.AsSpan(0, i), Told);
         }
 
-        Assert.Null(RemoteExplanations.Read([.. Enumerable.Repeat(encoded, 100).SelectMany(static bytes => bytes)], Told)); // more than a member keeps
+        Assert.Null(Explanations.Read([.. Enumerable.Repeat(encoded, 100).SelectMany(static bytes => bytes)], Told)); // more than a member keeps
     }
 }

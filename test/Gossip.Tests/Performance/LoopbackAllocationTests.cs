@@ -7,6 +7,7 @@ using Gossip.Tests.Node;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Gossip.Tests.Performance;
@@ -74,8 +75,11 @@ public sealed class LoopbackAllocationTests
                 this,
                 TimeProvider.System);
             var options = TestNodes.Options(name, name) with { Endpoint = Meter.LocalEndpoint, Timing = Timing, MaxDatagramSize = 1300 };
-            _pump = new Pump(_transport, options, new ScriptedOwner(), TimeProvider.System);
+            _pump = new Pump(_transport, options, TimeProvider.System);
+            var identity = new NodeIdentity(options.Self.Id, options.Endpoint, options.ClusterHash, options.Versions, DateTimeOffset.UtcNow);
+            var report = new RuntimeReport(new PendingJoins(), identity, options.MaxMembers, TimeProvider.System, NullLogger.Instance);
             _pump.Start();
+            _transport.Start(new PacketSwitch(_pump, _transport, identity, new Feed<ClusterView>(ClusterView.Empty), report, []));
             _ = DoAsync((engine, now) => engine.Start(now, joining: false));
         }
 

@@ -10,13 +10,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Tests.Performance;
 
 /// <summary>A node that is nothing but its messaging, with one peer, and a network that swallows everything and allocates nothing.</summary>
-internal sealed class QuietHost : INodeContext, ITransport, IBroadcastLink, IClientLinks
+internal sealed class QuietHost : StubContext, ITransport, IClientLinks
 {
     public static readonly NodeInstance Peer = TestNodes.Instance('p');
 
     public QuietHost(MessagingOptions? options = null)
     {
-        View = new ClusterView(1, Describe('a'), [Describe('a'), Describe('p')]);
+        (Self, ClusterHash, MaxDatagramSize) = (TestNodes.Instance('a'), TestNodes.Cluster, 1400);
+        Views.Publish(new ClusterView(1, Describe('a'), [Describe('a'), Describe('p')]));
         Messages = new GossipMessaging(this, Types, options ?? new MessagingOptions());
         Messages.OnViewChanged(View);
     }
@@ -27,32 +28,9 @@ internal sealed class QuietHost : INodeContext, ITransport, IBroadcastLink, ICli
 
     public int Datagrams { get; private set; }
 
-    public ClusterView View { get; }
-
-    public NodeInstance Self { get; } = TestNodes.Instance('a');
-
-    public ulong ClusterHash => TestNodes.Cluster;
-
-    public ITransport Transport => this;
-
-    public IBroadcastLink Broadcasts => this;
-
-    public IClientLinks Clients => this;
-
-    public TimeProvider TimeProvider => TimeProvider.System;
-
-    public ILogger Logger => NullLogger.Instance;
-
-    public int MaxDatagramSize => 1400;
-
     public NodeEndpoint LocalEndpoint => TestNodes.Endpoint('a');
 
     public bool StreamOnly => false;
-
-    public void ThrowIfNotMember()
-    {
-        // It always takes part.
-    }
 
     /// <summary>A message of the peer arrives as a datagram.</summary>
     public void Receive(Span<byte> packet, ulong sequence, ReadOnlySpan<byte> body)
@@ -71,8 +49,6 @@ internal sealed class QuietHost : INodeContext, ITransport, IBroadcastLink, ICli
     public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => true;
 
     public ValueTask SendFrameAsync(NodeEndpoint to, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken) => default;
-
-    public ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken) => ValueTask.FromResult(true);
 
     /// <summary>There are no clients here.</summary>
     public NodeInstance? Find(NodeId id) => null;

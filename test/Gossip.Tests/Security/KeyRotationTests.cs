@@ -63,7 +63,7 @@ public sealed class KeyRotationTests
         Assert.All(last.Members, member => Assert.Equal(cipher, Assert.Single(member.Keys).Cipher));
         await Task.WhenAll(a.ProbesAsync(cluster[1]), cluster[1].ProbesAsync(cluster[2]), cluster[2].ProbesAsync(a));
         Assert.All(cluster.Nodes, node => Assert.Equal(cluster.Nodes.Count(), node.View.InState(MemberState.Alive).Count()));
-        Assert.All(cluster.Nodes, node => Assert.Equal(0, node.Runtime.Counters[MemberState.Dead]));
+        Assert.All(cluster.Nodes, node => Assert.Equal(0, node.Runtime.Counters.Deaths.Value));
 
         void AllSucceeded(KeyChangeResult result)
         {

@@ -20,13 +20,13 @@ internal sealed class MemoryGossip
     /// <summary>Asked before a fact is set; may throw or wait.</summary>
     public Func<string, Task> Before { get; set; } = _ => Task.CompletedTask;
 
-    public ISystemFacts Join(char name)
+    public StubContext Join(char name, TimeProvider? time = null, CancellationTokenSource? stop = null)
     {
         lock (_gate)
         {
             _facts.TryAdd(name, new(StringComparer.Ordinal));
             _maps.TryAdd(name, MetadataMap.Empty);
-            _members.Add(new Member(this, name));
+            _members.Add(new Member(this, name) { TimeProvider = time ?? TimeProvider.System, Stopped = stop?.Token ?? default });
             Publish();
             return _members[^1];
         }
@@ -83,22 +83,9 @@ internal sealed class MemoryGossip
         SystemFacts = _maps.GetValueOrDefault(name, MetadataMap.Empty),
     };
 
-    private sealed class Member(MemoryGossip gossip, char name) : ISystemFacts
+    private sealed class Member(MemoryGossip gossip, char name) : StubContext
     {
-        private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private long _version;
-
-        public ClusterView View { get; private set; } = null!;
-
-        public Task ChangeAfter(ClusterView seen)
-        {
-            lock (gossip._gate)
-            {
-                return ReferenceEquals(seen, View) ? _next.Task : Task.CompletedTask;
-            }
-        }
-
-        public async Task SetAsync(string key, MetadataValue? value, CancellationToken cancellationToken)
+        public override async Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken)
         {
             await gossip.Before(key);
             gossip.Tell(name, key, value);
@@ -107,9 +94,7 @@ internal sealed class MemoryGossip
         public void Publish()
         {
             ImmutableArray<ClusterMember> members = [.. gossip._maps.Keys.Select(other => gossip.Of(other, other == name))];
-            View = new ClusterView(++_version, gossip.Of(name, isLocal: true), members);
-            _next.TrySetResult();
-            _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Views.Publish(new ClusterView(View.Version + 1, gossip.Of(name, isLocal: true), members));
         }
     }
 }

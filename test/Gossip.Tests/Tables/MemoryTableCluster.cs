@@ -11,7 +11,7 @@ internal sealed class MemoryTableCluster : ITableCluster
     {
         for (var name = 'a'; name < 'a' + Handles; name++)
         {
-            Clients.Add(new TableClient(Register, Gossip.Join(name), options ?? new TableOptions(), time ?? TimeProvider.System, _stop.Token));
+            Clients.Add(new TableClient(Register, Gossip.Join(name, time, _stop), options ?? new TableOptions()));
         }
     }
 

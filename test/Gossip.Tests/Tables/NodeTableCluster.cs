@@ -45,11 +45,7 @@ internal sealed class NodeTableCluster : ITableCluster
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     /// <summary>On a node that is alone a second handle is a client of its own, too.</summary>
-    private TableClient SecondClient(GossipNode node)
-    {
-        var runtime = node.Runtime;
-        return new TableClient(runtime.Table!.Agreement, new SystemFacts(runtime.Pump, runtime.Views), _options, TimeProvider.System, runtime.Stopped);
-    }
+    private TableClient SecondClient(GossipNode node) => new(node.TableOrNull!.Agreement, node.Context, _options);
 
     private async Task StartAsync(GossipNode[] voters)
     {
@@ -61,7 +57,7 @@ internal sealed class NodeTableCluster : ITableCluster
         var seats = VoterPolicy.SizeFor(voters.Length); // one voter for one or two nodes, three for three
         foreach (var voter in voters)
         {
-            await Awaiting.UntilAsync(() => voter.Runtime.Table!.Agreement.InvokeAsync((engine, _) => engine.Configuration?.Acceptors.Length == seats, CancellationToken.None));
+            await Awaiting.UntilAsync(() => voter.TableOrNull!.Agreement.Pump.InvokeAsync((engine, _) => engine.Configuration?.Acceptors.Length == seats, CancellationToken.None));
         }
 
         if (!_kills)

@@ -73,7 +73,7 @@ public class WireDocumentTests
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
             ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time }).Encode()),
-            ("Explanation", RemoteExplanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
+            ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
         ];
     }

@@ -53,7 +53,7 @@ internal sealed class ProviderHandle : ISiloBuilder, IClientBuilder, IAsyncDispo
     public static ProviderHandle Client(string cluster, Action<GossipClusteringOptions> configure, string service = "tests") => new(cluster, service, configure, isClient: true);
 
     /// <summary>Shortens the timeout of the table's calls, once the calls that must succeed are done.</summary>
-    public void ExpectTimeouts() => Node.Runtime.Table!.Client.Timeout = TimeSpan.FromSeconds(1);
+    public void ExpectTimeouts() => Node.TableOrNull!.Client.Timeout = TimeSpan.FromSeconds(1);
 
     public T Options<T>()
         where T : class => _provider.GetRequiredService<IOptions<T>>().Value;

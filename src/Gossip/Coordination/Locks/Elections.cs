@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Coordination;
 
 /// <summary>Runs the elections in which this node is a candidate. An election is a lock, and the lock's holder is the leader.</summary>
-internal sealed class Elections(ICoordinationNode node, LockUsage usage)
+internal sealed class Elections(INodeContext node, LockUsage usage)
 {
     /// <summary>This node's current terms as leader, by election name.</summary>
     private readonly ConcurrentDictionary<string, Term> _terms = new(StringComparer.Ordinal);
@@ -23,12 +24,12 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
         do
         {
             cancellationToken.ThrowIfCancellationRequested(); // in the previous iteration, cancelled work may have returned without throwing
-            await node.WaitForViewAsync(MayLead, cancellationToken).ConfigureAwait(false);
+            await node.WaitUntilStartedAsync(MayLead, cancellationToken).ConfigureAwait(false);
             var term = BeginTerm();
             using var termCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Ended);
             var eligibilityWatch = candidates is null
                 ? Task.CompletedTask
-                : EndTermWhenIneligibleAsync(term, node.WaitForViewAsync(view => !MayLead(view), termCancellation.Token));
+                : EndTermWhenIneligibleAsync(term, node.WaitUntilStartedAsync(view => !MayLead(view), termCancellation.Token));
             try
             {
                 isDone = await LeadOnceAsync(name, work, term, termCancellation.Token).ConfigureAwait(false) && !cancellationToken.IsCancellationRequested;
@@ -74,7 +75,7 @@ internal sealed class Elections(ICoordinationNode node, LockUsage usage)
                 throw new GossipStateException(nameof(GossipLocks.LeadAsync), state);
             }
 
-            var term = new Term(node.Scheduler);
+            var term = new Term(Scheduler.For(node.TimeProvider));
             _unfinished.Add(term);
             return term;
         }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Coordination;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip;
 
@@ -10,16 +11,16 @@ public sealed class GossipLocks : IGossipLocks
     /// <summary>The longest name of a lock, in bytes of UTF-8: 512.</summary>
     public const int MaxNameSize = CoordinationLimits.MaxNameBytes;
 
-    private readonly ICoordinationNode _node;
+    private readonly INodeContext _node;
+    private readonly CoordinationSource _source;
     private readonly Elections _elections;
 
-    internal GossipLocks(ICoordinationNode node)
+    internal GossipLocks(INodeContext node, CoordinationSource source)
     {
-        (_node, Usage) = (node, new LockUsage(node));
+        (_node, _source, Usage) = (node, source, new LockUsage(node, source));
         _elections = new Elections(node, Usage);
     }
 
-    /// <summary>Acquires the locks of this node, and counts them for the metrics.</summary>
     internal LockUsage Usage { get; }
 
     /// <inheritdoc/>
@@ -68,14 +69,14 @@ public sealed class GossipLocks : IGossipLocks
     public async Task<LockHolder?> FindAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return HoldersOf(await _node.ReadAsync(cancellationToken).ConfigureAwait(false), name).FirstOrDefault();
+        return HoldersOf(await _source.ReadAsync(cancellationToken).ConfigureAwait(false), name).FirstOrDefault();
     }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<LockHolder>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var state = await _node.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var state = await _source.ReadAsync(cancellationToken).ConfigureAwait(false);
         return [.. state.Locks.Locks.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).SelectMany(name => HoldersOf(state, name))];
     }
 
@@ -85,7 +86,7 @@ public sealed class GossipLocks : IGossipLocks
         ArgumentNullException.ThrowIfNull(name);
         var isFirst = true;
         LockHolder? last = null;
-        await foreach (var state in _node.WatchAsync(cancellationToken).ConfigureAwait(false))
+        await foreach (var state in _source.WatchAsync(_node, cancellationToken).ConfigureAwait(false))
         {
             var holder = HoldersOf(state, name).FirstOrDefault();
             if (isFirst || holder?.Token != last?.Token)

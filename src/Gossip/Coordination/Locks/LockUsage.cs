@@ -1,52 +1,55 @@
+using Gossip.Runtime;
+using Gossip.Transport;
+
 namespace Gossip.Coordination;
 
 /// <summary>Acquires locks for callers on this node, counts them for the metrics, and reports an event when a lock is acquired, released or lost.</summary>
-internal sealed class LockUsage(ICoordinationNode node)
+internal sealed class LockUsage
 {
-    private long _waiting;
-    private long _held;
-    private long _acquired;
-    private long _lost;
-    private long _waitedTicks;
+    public Counter Held;
+    public Counter Acquired;
+    public Counter Lost;
 
-    /// <summary>The number of requests that are waiting.</summary>
-    public long Waiting => Volatile.Read(ref _waiting);
+    private readonly INodeHooks _hooks;
+    private readonly CoordinationSource _source;
+    private Counter _waiting;
+    private Counter _waitedTicks;
 
-    /// <summary>The number of locks that this node holds.</summary>
-    public long Held => Volatile.Read(ref _held);
-
-    /// <summary>The total number of locks that this node has acquired.</summary>
-    public long Acquired => Volatile.Read(ref _acquired);
-
-    /// <summary>The total number of locks that were lost before they were released.</summary>
-    public long Lost => Volatile.Read(ref _lost);
-
-    /// <summary>The total time spent waiting for the locks that were acquired.</summary>
-    public TimeSpan Waited => new(Volatile.Read(ref _waitedTicks));
+    public LockUsage(INodeContext node, CoordinationSource source)
+    {
+        (_hooks, _source) = (node.Hooks, source);
+        var meter = node.Meter;
+        meter.Gauge("gossip.locks.held", "{lock}", "Locks and leaderships that this node holds.", () => Held.Value);
+        meter.Gauge("gossip.locks.waiting", "{request}", "This node's lock requests that are waiting to be granted.", () => _waiting.Value);
+        meter.Counter("gossip.locks.acquired", "{lock}", "Locks and leaderships that this node acquired.", () => Acquired.Value);
+        meter.Counter("gossip.locks.lost", "{lock}", "Locks that this node lost before it released them.", () => Lost.Value);
+        meter.Counter<double>("gossip.locks.waited", "s",
+            "Total time that this node waited for the locks it acquired.", () => [(TimeSpan.FromTicks(_waitedTicks.Value).TotalSeconds, [])]);
+    }
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var start = TimeProvider.System.GetTimestamp();
-        Interlocked.Increment(ref _waiting);
+        _waiting.Add();
         try
         {
-            var coordination = await node.GetCoordinationAsync(cancellationToken).ConfigureAwait(false);
+            var coordination = await _source(cancellationToken).ConfigureAwait(false);
             return await coordination.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false) is { } held
                 ? Track(held, TimeProvider.System.GetElapsedTime(start))
                 : null;
         }
         finally
         {
-            Interlocked.Decrement(ref _waiting);
+            _waiting.Add(-1);
         }
     }
 
     private TrackedLock Track(IHeldLock held, TimeSpan waited)
     {
-        Interlocked.Increment(ref _held);
-        Interlocked.Increment(ref _acquired);
-        Interlocked.Add(ref _waitedTicks, waited.Ticks);
-        node.Report(new LockAcquired(held.Name, held.Token, waited));
+        Held.Add();
+        Acquired.Add();
+        _waitedTicks.Add(waited.Ticks);
+        _hooks.Publish(new LockAcquired(held.Name, held.Token, waited));
         var tracked = new TrackedLock(held, OnEnd);
         held.Ended.UnsafeRegister(static tracked => ((TrackedLock)tracked!).End(isLost: true), tracked);
         return tracked;
@@ -54,9 +57,9 @@ internal sealed class LockUsage(ICoordinationNode node)
 
     private void OnEnd(IHeldLock held, bool isLost)
     {
-        Interlocked.Decrement(ref _held);
-        Interlocked.Add(ref _lost, isLost ? 1 : 0);
-        node.Report(new LockEnded(held.Name, held.Token, isLost));
+        Held.Add(-1);
+        Lost.Add(isLost ? 1 : 0);
+        _hooks.Publish(new LockEnded(held.Name, held.Token, isLost));
     }
 
     /// <summary>Wraps a lock to report its end exactly once, as either released or lost.</summary>

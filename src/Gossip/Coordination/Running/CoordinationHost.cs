@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Registers;
+using Gossip.Runtime;
 using Gossip.Tables;
 
 namespace Gossip.Coordination;
@@ -10,14 +11,10 @@ namespace Gossip.Coordination;
 /// Runs the lock store on this node: the node's vote, its lease and locks, and its watches. The lock store is the register (a value replicated by
 /// consensus) that holds the cluster's locks and key-value store.
 /// </summary>
-internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsyncDisposable
+internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 {
-    /// <summary>The longest time that a leaving node waits for the release of its locks.</summary>
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
-
     private readonly LeaseTimers _leaseTimers;
-    private readonly TableVersionFeed _versions = new();
-    private readonly NodeLocks _locks;
+    private readonly Feed<long> _versions = new(-1); // the highest version number that this node knows
     private readonly TimeProvider _time;
     private readonly TimeSpan _operationTimeout;
     private readonly Task _cleanupTask;
@@ -25,25 +22,19 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// <summary>The incarnation of the register that this node uses, boxed so that watches can read it atomically.</summary>
     private volatile StrongBox<Guid> _register = new(Guid.Empty);
 
-    public CoordinationHost(RegisterHosting hosting, AgreementSetup setup, IAcceptorStore store, TimeSpan leaseTime)
+    public CoordinationHost(INodeContext node, AgreementSetup setup, IAcceptorStore store, TableOptions options, RegisterMetrics metrics)
     {
-        (_time, _operationTimeout, LeaseTime) = (hosting.Time, hosting.Options.Table!.OperationTimeout, leaseTime);
+        (_time, _operationTimeout) = (node.TimeProvider, options.OperationTimeout);
         _leaseTimers = new LeaseTimers(GetFloor);
-        Agreement = hosting.CreateHost(RegisterRole.Coordination, setup with { Maintenance = _leaseTimers }, store, this);
-        _locks = new NodeLocks(Agreement, Encode, ObserveVersion, leaseTime, _operationTimeout, _time, hosting.Logger);
+        Agreement = new AgreementHost(node, NodeCoordination.Role, setup with { Maintenance = _leaseTimers }, store, metrics, this);
+        Locks = new NodeLocks(node, Agreement, options, Encode, _versions);
         _cleanupTask = Scheduler.For(_time).Start(CleanUpWhenEndedAsync);
         Agreement.Start();
     }
 
     public AgreementHost Agreement { get; }
 
-    public TimeSpan LeaseTime { get; }
-
-    /// <summary>The number of times that the node's lease was renewed.</summary>
-    public long Renewals => _locks.Renewals;
-
-    public ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken) =>
-        _locks.AcquireAsync(name, terms, timeout, cancellationToken);
+    public NodeLocks Locks { get; }
 
     public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
         (CoordinationState)(await Agreement.ReadAsync(_operationTimeout, cancellationToken).ConfigureAwait(false)).State;
@@ -56,7 +47,7 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
             return new CoordinationResult(CoordinationOutcome.Unsupported, 0);
         }
 
-        ObserveVersion(result);
+        _versions.Advance(result.Version);
         return result;
     }
 
@@ -66,14 +57,14 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// </summary>
     public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        _locks.UpdateWatchCount(isStarting: true);
+        Locks.UpdateWatchCount(isStarting: true);
         try
         {
             CoordinationState? seen = null;
 
             // Stop as soon as the register's processing loop has ended, because reads then fail immediately. If many watches kept retrying, they would
             // occupy all threads, and leave none for CleanUpWhenEndedAsync to complete _versions.
-            while (!Agreement.Ended.IsCompleted && _versions.Read(out var latest, out var next))
+            while (!Agreement.Pump.Ended.IsCompleted && _versions.Read(out var latest, out var next))
             {
                 var isSameRegister = seen?.Register == _register.Value;
                 if (isSameRegister && latest <= seen!.Version)
@@ -82,8 +73,10 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
                 }
                 else if (await TryReadAsync(isSameRegister ? latest : long.MaxValue, cancellationToken).ConfigureAwait(false) is { } state)
                 {
-                    ObserveVersion(state.Version);
-                    _versions.LowerIfUnchanged(latest, state.Version);
+                    _versions.Advance(state.Version);
+
+                    // The voters have a lower version than expected if the stored data was lost and created anew. Another read may have learned more since.
+                    _versions.PublishIf(state.Version, (current, read) => current == latest && read < latest);
                     if (state.Register != seen?.Register || state.Version > seen.Version)
                     {
                         seen = state;
@@ -94,27 +87,8 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         }
         finally
         {
-            _locks.UpdateWatchCount(isStarting: false);
+            Locks.UpdateWatchCount(isStarting: false);
         }
-    }
-
-    /// <inheritdoc cref="NodeLocks.DrainAsync"/>
-    public async Task DrainAsync(CancellationToken cancellationToken) =>
-        await _locks.DrainAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    /// <summary>Ends the lease before the node leaves. If a lock is still in use, or no majority is available, the lease is left to expire.</summary>
-    public async Task CloseAsync(CancellationToken cancellationToken)
-    {
-        using var timeout = new CancellationTokenSource(CloseTimeout, _time);
-        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        await _locks.CloseAsync(wait.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>Resumes taking part in the lock store after the node has rejoined the cluster.</summary>
-    public void Rejoin()
-    {
-        Agreement.Rejoin();
-        _locks.Reopen();
     }
 
     void IRegisterExtension.OnBatch(Lineage register)
@@ -122,12 +96,12 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
         if (register.Incarnation != _register.Value)
         {
             _register = new StrongBox<Guid>(register.Incarnation);
-            _versions.Reset();
+            _versions.Publish(-1); // the numbers begin anew
         }
 
         foreach (var (to, coordinationEvent) in _leaseTimers.Events)
         {
-            Agreement.SendEvent(to, coordinationEvent.Encode());
+            Agreement.Router.SendEvent(to, coordinationEvent.Encode());
         }
 
         _leaseTimers.Events.Clear();
@@ -139,20 +113,16 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     {
         if (CoordinationEvent.TryRead(body, out var coordinationEvent))
         {
-            ObserveVersion(coordinationEvent.Version);
-            _locks.OnEvent(coordinationEvent);
+            _versions.Advance(coordinationEvent.Version);
+            Locks.OnEvent(coordinationEvent);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Agreement.DisposeAsync().ConfigureAwait(false);
+        await Agreement.CloseAsync().ConfigureAwait(false);
         await _cleanupTask.ConfigureAwait(false);
     }
-
-    private void ObserveVersion(CoordinationResult result) => ObserveVersion(result.Version);
-
-    private void ObserveVersion(long version) => _versions.Advance(version);
 
     /// <summary>
     /// Encodes an operation together with the current time. If the register is new, it uses that time, in microseconds, as its first version number.
@@ -187,8 +157,8 @@ internal sealed class CoordinationHost : ICoordination, IRegisterExtension, IAsy
     /// <summary>Marks all locks as lost once the register's processing loop has ended, because nothing renews the lease after that.</summary>
     private async Task CleanUpWhenEndedAsync()
     {
-        await Strand.ResumeCall(Agreement.Ended, CancellationToken.None).ConfigureAwait(false);
+        await Strand.ResumeCall(Agreement.Pump.Ended, CancellationToken.None).ConfigureAwait(false);
         _versions.Complete();
-        await _locks.DisposeAsync().ConfigureAwait(false);
+        await Locks.DisposeAsync().ConfigureAwait(false);
     }
 }

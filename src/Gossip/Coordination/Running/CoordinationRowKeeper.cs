@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Registers;
+using Gossip.Runtime;
 using Gossip.Tables;
 
 namespace Gossip.Coordination;
@@ -15,15 +16,16 @@ internal static class CoordinationRowKeeper
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <summary>Checks the row after each change of the table, until the node stops.</summary>
-    public static async Task RunAsync(AgreementHost register, TableClient table, TimeProvider time, CancellationToken stopped)
+    public static async Task RunAsync(AgreementHost register, TableClient table, INodeContext node)
     {
+        var stopped = node.Stopped;
         await foreach (var version in table.WatchAsync(stopped).ConfigureAwait(false))
         {
             bool isChecked;
             do
             {
                 isChecked = await TryCheckAsync(register, table, stopped).ConfigureAwait(false);
-                await Task.Delay(Pause, time, stopped).ConfigureAwait(false);
+                await Task.Delay(Pause, node.TimeProvider, stopped).ConfigureAwait(false);
             }
             while (!isChecked);
         }
@@ -33,7 +35,7 @@ internal static class CoordinationRowKeeper
     {
         try
         {
-            var origin = await register.InvokeAsync(
+            var origin = await register.Pump.InvokeAsync(
                 static (engine, _) => engine.IsVoter && !engine.Lineage.IsNone ? new RegisterOrigin(engine.Lineage, engine.Configuration!) : null,
                 stopped).ConfigureAwait(false);
             if (origin is not null)

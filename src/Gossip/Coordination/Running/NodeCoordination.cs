@@ -4,7 +4,9 @@ using Gossip.Agreement;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Registers;
+using Gossip.Runtime;
 using Gossip.Tables;
+using Gossip.Transport;
 using Gossip.Wire;
 
 namespace Gossip.Coordination;
@@ -14,7 +16,7 @@ namespace Gossip.Coordination;
 /// members (its voters) replicates by consensus. The register is created the first time any node uses a lock or the store; until then, this class does
 /// nothing. Once the register exists, nodes that may vote open it automatically, and other nodes open it on first use.
 /// </summary>
-internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
+internal sealed class NodeCoordination : INodeService, ICoordination
 {
     /// <summary>The name of the register's directory, which is inside the table's data directory.</summary>
     private const string DirectoryName = "coordination";
@@ -22,34 +24,57 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>The name of a marker file next to the register's directory. If the directory is deleted, the marker still shows that it once existed.</summary>
     private const string MarkerFileName = "coordination.created";
 
+    /// <summary>
+    /// The height (version number) of the lock store is announced only when it reaches the next multiple of this number. Announcing each height would cause
+    /// gossip for every operation. Other nodes need the height only to replace a lock store that has lost its majority for good.
+    /// </summary>
+    private const long HeightStep = 1 << 20;
+
     /// <summary>The pause between two searches for the register.</summary>
     private static readonly TimeSpan SearchPause = TimeSpan.FromSeconds(5);
 
     /// <summary>The pause between two attempts to create the register.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    private readonly RegisterHosting _hosting;
+    private readonly INodeContext _node;
+    private readonly TableOptions _options;
+    private readonly RegisterSettings _settings;
+    private readonly Scheduler _scheduler;
     private readonly NodeTable _table;
     private readonly SeededRandom _random;
     private readonly CoordinationFormat _format;
     private readonly SemaphoreSlim _openLock = new(1, 1);
-    private readonly string? _directory;
     private Task _search = Task.CompletedTask;
     private Task _rowKeeper = Task.CompletedTask;
     private int _isSearching;
     private CoordinationHost? _host;
 
-    /// <param name="hosting">The node's shared services, such as its options, clock and transport.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="options">The options of the table, which has those of the lock store too.</param>
+    /// <param name="settings">The options that all registers share.</param>
     /// <param name="table">The table, whose hidden row identifies the register and its first voters.</param>
     /// <param name="random">The random source for identities. No other part of the node uses it.</param>
-    public NodeCoordination(RegisterHosting hosting, NodeTable table, SeededRandom random)
+    public NodeCoordination(INodeContext node, TableOptions options, RegisterSettings settings, NodeTable table, SeededRandom random)
     {
-        (_hosting, _table, _random) = (hosting, table, random);
-        _format = new CoordinationFormat(LeaseTime);
-        _directory = hosting.Options is { Client: false, Table.DataDirectory: { } path } ? Path.GetFullPath(path) : null;
+        (_node, _options, _settings, _table, _random, _scheduler) = (node, options, settings, table, random, Scheduler.For(node.TimeProvider));
+        _format = new CoordinationFormat(options.LeaseTime);
+        node.Meter.Counter("gossip.locks.renewals", "{renewal}",
+            "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => Host?.Locks.Renewals ?? 0);
     }
 
-    public TimeSpan LeaseTime => _hosting.Options.Table!.LeaseTime;
+    public static RegisterRole Role { get; } = new(
+        "lock store",
+        "locks",
+        static state => ((CoordinationState)state).Bytes,
+        new RegisterFacts("coordination", "coordination.version", HeightStep),
+        MessageKind.CoordinationRequest,
+        static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
+        static message =>
+            new CoordinationUnavailableException($"{message} Stop this node, remove its data directory, and start it again.", mayHaveHappened: false));
+
+    public PacketKind? Packets => PacketKind.Agreement;
+
+    public bool IsBusy => Host?.Agreement.IsBusy == true;
 
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
     public CoordinationHost? Host => Volatile.Read(ref _host);
@@ -57,9 +82,9 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>Whether this node has opened the register, or has a store of it from before a restart.</summary>
     public bool TakesPart => Host is not null || HasStoreDirectory;
 
-    private bool HasStoreDirectory => _directory is not null && Directory.Exists(StorePath);
+    private bool HasStoreDirectory => _settings.DataDirectory is not null && Directory.Exists(StorePath);
 
-    private string StorePath => Path.Combine(_directory!, DirectoryName);
+    private string StorePath => Path.Combine(_settings.DataDirectory!, DirectoryName);
 
     /// <summary>Looks for the register if the node took part in it before a restart.</summary>
     public void Start()
@@ -70,18 +95,17 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         }
     }
 
-    /// <summary>Handles a changed view.</summary>
     public void OnViewChanged(ClusterView view)
     {
         if (Host is { } host)
         {
-            host.Agreement.OnViewChanged();
-            if (_hosting.Options.Client && IsUnknownToMembers(view) && Interlocked.Exchange(ref _isSearching, 1) == 0)
+            host.Agreement.OnViewChanged(view);
+            if (!_node.SpreadsFacts && IsUnknownToMembers(view) && Interlocked.Exchange(ref _isSearching, 1) == 0)
             {
-                _search = Scheduler.For(_hosting.Time).Start(() => ReviveAsync(host));
+                _search = _scheduler.Start(() => ReviveAsync(host));
             }
         }
-        else if (view.Members.Any(static member => member.SystemFacts.ContainsKey(RegisterRole.Coordination.Facts.Notice)))
+        else if (view.Members.Any(static member => member.SystemFacts.ContainsKey(Role.Facts.Notice)))
         {
             StartSearch();
         }
@@ -91,19 +115,29 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// Handles a packet of the register. If this node has not opened the register yet, the packet proves that the register exists, so the node starts
     /// looking for it.
     /// </summary>
-    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet)
+    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
         if (Host is { } host)
         {
-            host.Agreement.OnPacket(header, packet);
+            host.Agreement.OnPacket(header, packet, connection);
         }
-        else
+        else if (AgreementPacket.KindOf(packet) >= Role.FirstMessageKind)
         {
             StartSearch();
         }
     }
 
-    public void OnUnreachable(in NodeEndpoint peer) => Host?.Agreement.OnUnreachable(peer);
+    public void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => Host?.Agreement.OnUndeliverable(to, packet);
+
+    public void OnLinkEvent(LinkEvent linkEvent) => Host?.Agreement.OnLinkEvent(linkEvent);
+
+    public Task LeaveAsync(CancellationToken deadline) => Host?.Agreement.LeaveAsync(deadline) ?? Task.CompletedTask;
+
+    public void Rejoin()
+    {
+        Host?.Agreement.Rejoin();
+        Host?.Locks.Reopen();
+    }
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -111,12 +145,12 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         {
             try
             {
-                return await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).AcquireAsync(name, terms, timeout, cancellationToken)
-                    .ConfigureAwait(false);
+                var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
+                return await host.Locks.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false);
             }
             catch (CoordinationUnavailableException) when (timeout == Timeout.InfiniteTimeSpan && Host is null)
             {
-                await Scheduler.For(_hosting.Time).DelayAsync(RetryPause, cancellationToken).ConfigureAwait(false);
+                await _scheduler.DelayAsync(RetryPause, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -141,7 +175,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// <summary>Gets the register's host on this node. Returns null if the register does not exist.</summary>
     public ValueTask<CoordinationHost?> FindHostAsync(CancellationToken cancellationToken) => GetHostAsync(createIfMissing: false, cancellationToken);
 
-    public async ValueTask DisposeAsync()
+    public async ValueTask CloseAsync()
     {
         await _search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _openLock.WaitAsync().ConfigureAwait(false); // waits for a running OpenAsync, which is cancelled when the node stops
@@ -168,9 +202,9 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         {
             return await OpenAsync(createIfMissing, cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (_hosting.Stopped.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (_node.Stopped.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw new GossipStateException($"A call to the {RegisterRole.Coordination.Name}", GossipNodeState.Stopped);
+            throw new GossipStateException($"A call to the {Role.Name}", GossipNodeState.Stopped);
         }
         catch (TableUnavailableException e)
         {
@@ -186,7 +220,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     {
         if (_table.Agreement.Setup.OffersVote && Interlocked.Exchange(ref _isSearching, 1) == 0)
         {
-            _search = Scheduler.For(_hosting.Time).Start(SearchAsync);
+            _search = _scheduler.Start(SearchAsync);
         }
     }
 
@@ -194,20 +228,20 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     {
         try
         {
-            await OpenAsync(createIfMissing: false, _hosting.Stopped).ConfigureAwait(false);
+            await OpenAsync(createIfMissing: false, _node.Stopped).ConfigureAwait(false);
         }
         catch (GossipException e)
         {
-            AgreementLog.CoordinationNotOpened(_hosting.Logger, e);
+            AgreementLog.CoordinationNotOpened(_node.Logger, e);
         }
 
-        await Scheduler.For(_hosting.Time).DelayAsync(SearchPause, _hosting.Stopped).ConfigureAwait(false);
+        await _scheduler.DelayAsync(SearchPause, _node.Stopped).ConfigureAwait(false);
         Volatile.Write(ref _isSearching, 0);
     }
 
     private static bool IsUnknownToMembers(ClusterView view) =>
         view.Members.Where(static member => member is { IsLocal: false, IsPresent: true }).ToList() is { Count: > 0 } members
-        && !members.Exists(static member => member.SystemFacts.ContainsKey(RegisterRole.Coordination.Facts.Notice));
+        && !members.Exists(static member => member.SystemFacts.ContainsKey(Role.Facts.Notice));
 
     /// <summary>
     /// Creates the register anew for a client that has outlived it, which happens when all members restart without data. Members do not create the register
@@ -219,27 +253,27 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         {
             try
             {
-                var origin = await FindOriginAsync(createIfMissing: true, _hosting.Stopped).ConfigureAwait(false);
-                foreach (var voter in origin!.Configuration.Acceptors.Select(voter => _hosting.Views.Current.Find(voter.Node)).OfType<ClusterMember>())
+                var origin = await FindOriginAsync(createIfMissing: true, _node.Stopped).ConfigureAwait(false);
+                foreach (var voter in origin!.Configuration.Acceptors.Select(voter => _node.View.Find(voter.Node)).OfType<ClusterMember>())
                 {
-                    host.Agreement.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
+                    host.Agreement.Router.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
                 }
             }
             catch (GossipException e)
             {
-                AgreementLog.CoordinationNotOpened(_hosting.Logger, e);
+                AgreementLog.CoordinationNotOpened(_node.Logger, e);
             }
 
-            await Scheduler.For(_hosting.Time).DelayAsync(RetryPause, _hosting.Stopped).ConfigureAwait(false);
+            await _scheduler.DelayAsync(RetryPause, _node.Stopped).ConfigureAwait(false);
         }
-        while (IsUnknownToMembers(_hosting.Views.Current));
+        while (IsUnknownToMembers(_node.View));
 
         Volatile.Write(ref _isSearching, 0);
     }
 
     private async Task<CoordinationHost?> OpenAsync(bool createIfMissing, CancellationToken cancellationToken)
     {
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _hosting.Stopped);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _node.Stopped);
         await Strand.EnterAsync(_openLock, Strand.OfCall, linkedCts.Token).ConfigureAwait(false);
         try
         {
@@ -268,17 +302,17 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
             }
 
             var tableSetup = _table.Agreement.Setup;
-            var setup = _hosting.CreateSetup(store, _format, tableSetup.Bootstrap, _random.NextUInt64()) with
+            var setup = _settings.CreateSetup(_node, store, _format, tableSetup.Bootstrap, _random.NextUInt64()) with
             {
                 Cluster = tableSetup.Cluster + "\0coordination",
-                Name = RegisterRole.Coordination.Name,
+                Name = Role.Name,
                 RecoveryPropertyName = nameof(GossipNode.CoordinationRecovery),
                 Origin = origin,
                 PreferredVoters = () => _table.Agreement.Voters,
             };
-            var host = new CoordinationHost(_hosting, setup, store, LeaseTime);
+            var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
             Volatile.Write(ref _host, host);
-            _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _hosting.Time, _hosting.Stopped), CancellationToken.None);
+            _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None);
             return host;
         }
         finally
@@ -295,14 +329,15 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     private async Task<IAcceptorStore> OpenStoreAsync(CancellationToken cancellationToken)
     {
         var tableStoreId = _table.Agreement.Setup.Acceptor.Store;
-        if (_directory is null)
+        if (_settings.DataDirectory is not { } directory)
         {
             return new MemoryStore(tableStoreId);
         }
 
-        var isFirst = !File.Exists(Path.Combine(_directory, MarkerFileName));
-        var store = await _hosting.OpenStoreAsync(
-            RegisterRole.Coordination.Name,
+        var isFirst = !File.Exists(Path.Combine(directory, MarkerFileName));
+        var store = await _settings.OpenStoreAsync(
+            _node,
+            Role,
             StorePath,
             isFirst ? tableStoreId : _random.NextGuid(),
             _random.NextGuid(),
@@ -312,7 +347,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
         {
             try
             {
-                StoreDirectory.CreateMarkerFile(_directory, MarkerFileName);
+                StoreDirectory.CreateMarkerFile(directory, MarkerFileName);
             }
             catch
             {
@@ -325,7 +360,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     }
 
     /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
-    private RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(RegisterRole.Coordination.Facts).Read(_hosting.Views.Current)
+    private RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Facts).Read(_node.View)
         .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, Lineage.IsNone: false } })
         .Select(static peer => new RegisterOrigin(peer.Notice!.Lineage, peer.Notice.Configuration!))
         .MaxBy(static origin => (origin.Lineage.Ordinal, origin.Configuration.Epoch));
@@ -343,7 +378,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
 
         if (row is null && createIfMissing)
         {
-            var voters = await _table.Agreement.InvokeAsync(ChooseVoters, cancellationToken).ConfigureAwait(false)
+            var voters = await _table.Agreement.Pump.InvokeAsync(ChooseVoters, cancellationToken).ConfigureAwait(false)
                 ?? throw new CoordinationUnavailableException(
                     "No member that votes supports the lock store. Update the members to this version of the library, or start one with TableOptions.Votes.",
                     mayHaveHappened: false);
@@ -361,7 +396,7 @@ internal sealed class NodeCoordination : ICoordination, IAsyncDisposable
     /// </summary>
     private ImmutableArray<AcceptorId>? ChooseVoters(AgreementEngine table, long now)
     {
-        var (view, self) = (_hosting.Views.Current, _table.Agreement.Setup);
+        var (view, self) = (_node.View, _table.Agreement.Setup);
         if (table.Configuration is { } current && current.Acceptors.All(voter => MaySupport(voter.Node))
             && current.Acceptors.Count(voter => table.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving) >= current.Majority)
         {

@@ -1,7 +1,7 @@
 using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Registers;
-using Microsoft.Extensions.Logging;
+using Gossip.Runtime;
 
 namespace Gossip.Coordination;
 
@@ -13,21 +13,21 @@ internal sealed class NodeLocks : IAsyncDisposable
 {
     private const string OperationName = "A lock operation";
 
-    /// <summary>The longest due time for the timer. Timers do not support more than 49 days, but a user's timeout may be longer.</summary>
-    private static readonly TimeSpan MaxDueTime = TimeSpan.FromDays(1);
+    /// <summary>The longest time that a leaving node waits for the release of its locks.</summary>
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
+    private readonly INodeContext _node;
     private readonly AgreementHost _register;
+    private readonly AgreementPump _pump;
     private readonly Func<CoordinationChange, byte[]> _encode;
-    private readonly Action<CoordinationResult> _onResult;
+    private readonly Feed<long> _versions;
     private readonly TimeSpan _operationTimeout;
     private readonly LockOutbox _outbox = new();
     private readonly LockAgent _agent;
     private readonly Dictionary<long, HeldLock> _locks = [];
     private readonly Dictionary<long, TaskCompletionSource<bool>> _confirmations = [];
     private readonly Scheduler _scheduler;
-    private readonly ILogger _logger;
-    private readonly ITimer _timer;
-    private long _armedFor = long.MaxValue;
+    private readonly DeadlineTimer _timer;
     private long _lastTicket;
     private long _renewals;
     private int _watchers;
@@ -35,27 +35,17 @@ internal sealed class NodeLocks : IAsyncDisposable
     private TaskCompletionSource? _drained;
     private TaskCompletionSource? _closed;
 
+    /// <param name="node">The node.</param>
     /// <param name="register">The lock store.</param>
+    /// <param name="options">The lease time, and the timeout of a call to the register.</param>
     /// <param name="encode">Encodes an operation.</param>
-    /// <param name="onResult">Called with each result, which includes the lock store's version.</param>
-    /// <param name="leaseTime">The duration of the node's lease after a renewal.</param>
-    /// <param name="operationTimeout">The timeout of a call to the register.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">The log.</param>
-    public NodeLocks(
-        AgreementHost register,
-        Func<CoordinationChange, byte[]> encode,
-        Action<CoordinationResult> onResult,
-        TimeSpan leaseTime,
-        TimeSpan operationTimeout,
-        TimeProvider time,
-        ILogger logger)
+    /// <param name="versions">Gets the lock store's version from each result.</param>
+    public NodeLocks(INodeContext node, AgreementHost register, TableOptions options, Func<CoordinationChange, byte[]> encode, Feed<long> versions)
     {
-        (_register, _encode, _onResult, _operationTimeout) = (register, encode, onResult, operationTimeout);
-        var setup = register.Setup;
-        _agent = new LockAgent(setup.Self, setup.Address.ToString(), leaseTime, _outbox);
-        (_scheduler, _logger) = (Scheduler.For(time), logger);
-        _timer = _scheduler.Time.CreateTimer(static locks => ((NodeLocks)locks!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        (_node, _register, _pump, _encode, _versions, _operationTimeout) = (node, register, register.Pump, encode, versions, options.OperationTimeout);
+        _agent = new LockAgent(register.Setup.Self, register.Setup.Address.ToString(), options.LeaseTime, _outbox);
+        _scheduler = Scheduler.For(node.TimeProvider);
+        _timer = new DeadlineTimer(_scheduler, _pump.Clock, () => Post(() => _agent.OnTick(_pump.Clock.Now)));
     }
 
     /// <summary>The validity of the node's lease; null while it is not known to be valid.</summary>
@@ -69,7 +59,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// loses its locks, so a later renewal cannot revive them.
     /// </summary>
     public bool IsLeaseValid(int series) =>
-        _agent.Validity is { } lease && lease.LeaseEpoch == series && lease.GetRemaining(_register.Clock.Now) > TimeSpan.Zero;
+        _agent.Validity is { } lease && lease.LeaseEpoch == series && lease.GetRemaining(_pump.Clock.Now) > TimeSpan.Zero;
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
@@ -83,7 +73,7 @@ internal sealed class NodeLocks : IAsyncDisposable
                 return;
             }
 
-            var now = _register.Clock.Now;
+            var now = _pump.Clock.Now;
             var deadline = acquireTimeout == Timeout.InfiniteTimeSpan
                 ? long.MaxValue
                 : now.Ticks + Math.Min((acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout).Ticks, long.MaxValue / 2);
@@ -92,7 +82,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         });
         try
         {
-            var answer = await _register.WaitAsync(pending.Answer, cancellationToken).ConfigureAwait(false);
+            var answer = await _pump.WaitAsync(pending.Answer, cancellationToken).ConfigureAwait(false);
             return answer switch
             {
                 { Kind: LockUpdateKind.Granted } => pending,
@@ -122,9 +112,9 @@ internal sealed class NodeLocks : IAsyncDisposable
         Post(() =>
         {
             _confirmations.Add(++_lastTicket, confirmed);
-            _agent.Confirm(_register.Clock.Now, _lastTicket, held.RequestId);
+            _agent.Confirm(_pump.Clock.Now, _lastTicket, held.RequestId);
         });
-        if (!await _register.WaitAsync(confirmed.Task, cancellationToken).ConfigureAwait(false))
+        if (!await _pump.WaitAsync(confirmed.Task, cancellationToken).ConfigureAwait(false))
         {
             throw held.IsHeld
                 ? new CoordinationUnavailableException(
@@ -136,7 +126,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     public void Release(HeldLock held, NodeId next) => Post(() =>
     {
         _locks.Remove(held.RequestId);
-        _agent.Release(_register.Clock.Now, held.RequestId, next);
+        _agent.Release(_pump.Clock.Now, held.RequestId, next);
     });
 
     /// <summary>Counts a user's watch as started or ended. The agent watches the lock store while the count is above zero.</summary>
@@ -146,22 +136,22 @@ internal sealed class NodeLocks : IAsyncDisposable
         _watchers += isStarting ? 1 : -1;
         if (wasWatching != _watchers > 0 && !_isClosed)
         {
-            _agent.Watch(_register.Clock.Now, _watchers > 0);
+            _agent.Watch(_pump.Clock.Now, _watchers > 0);
         }
     });
 
     /// <summary>Handles an event from the lock store's coordinator. Called on the pump.</summary>
     public void OnEvent(in CoordinationEvent coordinationEvent)
     {
-        _agent.OnEvent(_register.Clock.Now, coordinationEvent);
+        _agent.OnEvent(_pump.Clock.Now, coordinationEvent);
         ProcessOutbox();
     }
 
     /// <summary>
     /// Fails the waiting requests, cancels the tokens of the held locks, and waits until their users have released them. This node cannot acquire locks again
-    /// until <see cref="Reopen"/> is called.
+    /// until <see cref="Reopen"/> is called. Cancelling the wait is no error.
     /// </summary>
-    public Task DrainAsync(CancellationToken cancellationToken)
+    public async Task DrainAsync(CancellationToken cancellationToken)
     {
         var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
@@ -169,21 +159,23 @@ internal sealed class NodeLocks : IAsyncDisposable
             _drained = drained;
             EndRequests();
         });
-        return _register.WaitAsync(drained.Task, cancellationToken);
+        await _pump.WaitAsync(drained.Task, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
     /// Ends the lease before the node leaves. If a lock is still in use, only stops renewing the lease, because the lock's next holder would begin while the
-    /// work here still runs.
+    /// work here still runs. Without a majority, the lease is left to expire too.
     /// </summary>
     public async Task CloseAsync(CancellationToken cancellationToken)
     {
+        using var timeout = new CancellationTokenSource(CloseTimeout, _node.TimeProvider);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
             _closed = closed;
             EndRequests();
-            var now = _register.Clock.Now;
+            var now = _pump.Clock.Now;
             _agent.Watch(now, watches: false);
             if (_locks.Count == 0)
             {
@@ -191,7 +183,7 @@ internal sealed class NodeLocks : IAsyncDisposable
             }
             else
             {
-                LockLog.LeftToExpire(_logger, _locks.Count, UntrustedText.Clean(_locks.Values.First().Name));
+                LockLog.LeftToExpire(_node.Logger, _locks.Count, UntrustedText.Clean(_locks.Values.First().Name));
                 _locks.Clear();
                 _agent.Abandon(now);
             }
@@ -201,14 +193,14 @@ internal sealed class NodeLocks : IAsyncDisposable
                 closed.TrySetResult(); // there is nothing to wait for
             }
         });
-        await _register.WaitAsync(closed.Task, cancellationToken).ConfigureAwait(false);
+        await _pump.WaitAsync(closed.Task, wait.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Allows new locks after the node has joined again.</summary>
     public void Reopen() => Post(() =>
     {
         _isClosed = false;
-        _agent.Watch(_register.Clock.Now, _watchers > 0);
+        _agent.Watch(_pump.Clock.Now, _watchers > 0);
     });
 
     /// <summary>Marks all locks as lost. Called after the pump has ended, because nothing renews the lease after that.</summary>
@@ -231,22 +223,18 @@ internal sealed class NodeLocks : IAsyncDisposable
             if (held.TryFail(new GossipStateException(OperationName, GossipNodeState.Stopping)))
             {
                 _locks.Remove(request);
-                _agent.Release(_register.Clock.Now, request);
+                _agent.Release(_pump.Clock.Now, request);
             }
         }
     }
 
-    private void Post(Action action) => _register.Post(() =>
-    {
-        action();
-        ProcessOutbox();
-    });
-
-    private void OnTimer() => Post(() =>
-    {
-        _armedFor = long.MaxValue;
-        _agent.OnTick(_register.Clock.Now);
-    });
+    private void Post(Action action) => _pump.Post(
+        (_, _) =>
+        {
+            action();
+            ProcessOutbox();
+        },
+        runInline: true);
 
     /// <summary>Processes the agent's outbox. Lock updates come first, so that users learn of a lost lock before another node can acquire it.</summary>
     private void ProcessOutbox()
@@ -263,7 +251,7 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         if (lostCount > 0)
         {
-            LockLog.Lost(_logger, lostCount, UntrustedText.Clean(lostName));
+            LockLog.Lost(_node.Logger, lostCount, UntrustedText.Clean(lostName));
         }
 
         if (_locks.Count == 0)
@@ -281,11 +269,11 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         foreach (var (ticket, change, deadline) in _outbox.Changes)
         {
-            _register.RequestChange(_encode(change), deadline, change.IsUrgent, result => OnResult(ticket, change, result));
+            _register.Calls.RequestChange(_encode(change), deadline, change.IsUrgent, result => OnResult(ticket, change, result));
         }
 
         _outbox.Clear();
-        Arm(_agent.NextDeadline);
+        _timer.Arm(_agent.NextDeadline);
     }
 
     private void OnResult(long ticket, CoordinationChange change, ClientResult answer)
@@ -293,7 +281,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         var result = answer.Status == ClientStatus.Done && OperationFormat.TryReadResult(answer.Result.Span, out var read) ? read : null;
         if (result is not null)
         {
-            _onResult(result);
+            _versions.Advance(result.Version);
         }
 
         if (change is RenewLease && result?.Outcome == CoordinationOutcome.Done)
@@ -306,18 +294,8 @@ internal sealed class NodeLocks : IAsyncDisposable
             _closed?.TrySetResult();
         }
 
-        _agent.OnResult(_register.Clock.Now, ticket, result);
+        _agent.OnResult(_pump.Clock.Now, ticket, result);
         ProcessOutbox();
-    }
-
-    private void Arm(long deadline)
-    {
-        if (deadline < _armedFor)
-        {
-            var now = _register.Clock.Ticks;
-            _armedFor = Math.Min(deadline, now + MaxDueTime.Ticks);
-            _timer.Change(TimeSpan.FromTicks(Math.Max(_armedFor - now, 0)) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
-        }
     }
 
     /// <summary>

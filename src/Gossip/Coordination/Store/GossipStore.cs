@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Coordination;
+using Gossip.Runtime;
 
 namespace Gossip;
 
@@ -18,23 +19,24 @@ public sealed class GossipStore : IGossipStore
     /// <summary>The longest <see cref="SetOptions.TimeToLive"/>: 100 years.</summary>
     internal static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_525);
 
-    private readonly ICoordinationNode _node;
+    private readonly INodeContext _node;
+    private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
 
-    internal GossipStore(ICoordinationNode node, MessageTypeRegistry types) => (_node, _types) = (node, types);
+    internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types) => (_node, _source, _types) = (node, source, types);
 
     /// <inheritdoc/>
     public async Task<StoreEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return ToPublicEntry((await _node.ReadAsync(cancellationToken).ConfigureAwait(false)).Find(key));
+        return ToPublicEntry((await _source.ReadAsync(cancellationToken).ConfigureAwait(false)).Find(key));
     }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<StoreEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        return [.. (await _node.ReadAsync(cancellationToken).ConfigureAwait(false)).List(prefix).Select(entry => ToPublicEntry(entry)!)];
+        return [.. (await _source.ReadAsync(cancellationToken).ConfigureAwait(false)).List(prefix).Select(entry => ToPublicEntry(entry)!)];
     }
 
     /// <inheritdoc cref="SetAsync{T}"/>
@@ -76,7 +78,7 @@ public sealed class GossipStore : IGossipStore
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfNegative(after);
         var reader = new StoreReader(prefix, after);
-        await foreach (var state in _node.WatchAsync(cancellationToken).ConfigureAwait(false))
+        await foreach (var state in _source.WatchAsync(_node, cancellationToken).ConfigureAwait(false))
         {
             foreach (var (change, position, hasGap) in reader.Read(state))
             {
@@ -93,7 +95,7 @@ public sealed class GossipStore : IGossipStore
     private async Task<CoordinationResult?> WriteAsync(StoreTransaction transaction, CancellationToken cancellationToken)
     {
         var write = transaction.Build();
-        var coordination = await _node.GetCoordinationAsync(cancellationToken).ConfigureAwait(false);
+        var coordination = await _source(cancellationToken).ConfigureAwait(false);
         var result = transaction.HasLostLock
             ? new CoordinationResult(CoordinationOutcome.Ended, 0)
             : await coordination.WriteAsync(write, cancellationToken).ConfigureAwait(false);

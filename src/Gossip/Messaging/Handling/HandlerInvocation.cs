@@ -124,7 +124,7 @@ internal sealed class HandlerInvocation(
         answers.Add(mode, sequence, answer);
     }
 
-    private bool IsInstrumented => GossipTracing.HasListeners || host.Hooks.WantsHandlers || host.Instruments is { IsEnabled: true };
+    private bool IsInstrumented => GossipTracing.HasListeners || host.Hooks.WantsHandlers() || counters.Instruments is { IsEnabled: true };
 
     private void OnInlineFailed(in MessageOrigin origin, in Envelope envelope, Exception error)
     {
@@ -195,7 +195,7 @@ internal sealed class HandlerInvocation(
             var outcome = await FinishAsync(message, running, activity, token).ConfigureAwait(false);
             if (message.Context.Type >= MessageTypeNumber.FirstLibrary)
             {
-                host.Instruments?.OnHandled(message.Context, started, outcome);
+                counters.Instruments?.OnHandled(message.Context, started, outcome);
             }
         }
         catch (Exception e)

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gossip.Topics;
 
 namespace Gossip.Messaging;
 
@@ -19,7 +18,7 @@ internal sealed class HandlerTable
     /// <summary>The number of waiting messages for each application handler, by message type.</summary>
     public IEnumerable<(int Type, int Waiting)> Waiting => _handlers
         .Where(static pair =>
-            pair.Key >= Key(MessageTypeNumber.FirstLibrary, MessageVerb.Message) || pair.Key == Key(TopicMessage.Publication, MessageVerb.Message))
+            pair.Key >= Key(MessageTypeNumber.FirstLibrary, MessageVerb.Message) || pair.Key == Key(MessageTypeNumber.Publication, MessageVerb.Message))
         .Select(static pair => (pair.Key >> 1, pair.Value.Waiting));
 
     public HandlerEntry? Find(int type, MessageVerb verb) => _handlers.GetValueOrDefault(Key(type, verb));

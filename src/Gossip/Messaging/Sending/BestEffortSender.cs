@@ -100,7 +100,7 @@ internal sealed class BestEffortSender(
         {
             var content = options.MayCompress ? compression.CompressForAll(payload) : payload;
             var envelope = Envelope.EncodeBroadcast(numbers.NextBroadcast(), type, content, host.TimeProvider.GetUtcNow(), options.Headers);
-            if (!await host.Broadcasts.TryBroadcastAsync(envelope, wait.Token).ConfigureAwait(false))
+            if (!await host.TryBroadcastAsync(envelope, wait.Token).ConfigureAwait(false))
             {
                 return null;
             }

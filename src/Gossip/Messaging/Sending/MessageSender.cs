@@ -240,7 +240,7 @@ internal sealed class MessageSender(
         }
 
         var result = await SendToRecipientsAsync(target, recipients, type, payload, options, cancellationToken).ConfigureAwait(false);
-        if (ReferenceEquals(target, Target.All) && host.Hooks.Wants<BroadcastSent>())
+        if (ReferenceEquals(target, Target.All) && host.Hooks.Wants(typeof(BroadcastSent)))
         {
             host.Hooks.Publish(new BroadcastSent(type, payload.Size, result));
         }

@@ -9,6 +9,11 @@ internal static class OptionWarnings
 {
     public static void Log(GossipOptions options, NodeEndpoint advertised, ILogger logger)
     {
+        if (!options.HasDatagrams && !options.TcpOnly)
+        {
+            GossipLog.NoDatagrams(logger);
+        }
+
         if (options is { BindAddress: null, AdvertiseAddress: not null, Client: false, WebOnly: false } && !advertised.IsLoopback)
         {
             GossipLog.ListensOnLoopback(logger, advertised.ToString(), advertised.Port);

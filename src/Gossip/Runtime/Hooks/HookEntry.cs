@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Gossip.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Runtime;
@@ -17,17 +18,23 @@ internal sealed class HookEntry : IDisposable
     private readonly HookFeed _feed;
     private readonly ILogger _logger;
     private readonly Func<NodeEvent, CancellationToken, ValueTask> _hook;
+    private readonly Feed<ClusterView>? _views; // null unless the hook wants member changes
     private readonly Lock _viewGate = new();
-    private ViewFeed? _views;
     private ClusterView? _forwardedView; // the latest view whose changes are queued
     private long _bytes;
 
-    public HookEntry(HookFeed feed, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
+    public HookEntry(HookFeed feed, Feed<ClusterView> views, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
     {
         (_feed, EventType, _hook, _logger) = (feed, eventType, hook, logger);
         _queue = Channel.CreateBounded<NodeEvent>(
             new BoundedChannelOptions(Capacity) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }, OnDropped);
         _ = Task.Run(RunAsync);
+        if (Wants(typeof(MemberChanged)))
+        {
+            _views = views;
+            ForwardMemberChanges();
+            _ = Task.Run(() => WatchAsync(views));
+        }
     }
 
     /// <summary>The type of events for this hook. The hook also gets events of derived types.</summary>
@@ -37,7 +44,7 @@ internal sealed class HookEntry : IDisposable
 
     public void Enqueue(NodeEvent nodeEvent)
     {
-        if (Interlocked.Add(ref _bytes, SizeOf(nodeEvent)) > MaxBytes)
+        if (Interlocked.Add(ref _bytes, nodeEvent.RetainedBytes) > MaxBytes)
         {
             OnDropped(nodeEvent);
         }
@@ -47,25 +54,17 @@ internal sealed class HookEntry : IDisposable
         }
     }
 
-    /// <summary>Starts forwarding member changes to the hook.</summary>
-    public void Watch(ViewFeed views)
-    {
-        Volatile.Write(ref _views, views);
-        ForwardMemberChanges();
-        _ = Task.Run(() => WatchAsync(views));
-    }
-
-    /// <summary>Queues the member changes that the hook has not been given yet. Does nothing before <see cref="Watch"/>.</summary>
+    /// <summary>Queues the member changes that the hook has not been given yet.</summary>
     public void ForwardMemberChanges()
     {
         lock (_viewGate)
         {
-            if (Volatile.Read(ref _views)?.Current is not { } view)
+            if (_views?.Current is not { } view)
             {
                 return;
             }
 
-            foreach (var change in ViewFeed.Compare(_forwardedView, view))
+            foreach (var change in ViewChanges.Compare(_forwardedView, view))
             {
                 Enqueue(new MemberChanged(change));
             }
@@ -84,16 +83,9 @@ internal sealed class HookEntry : IDisposable
         _removed.Cancel();
     }
 
-    private static long SizeOf(NodeEvent nodeEvent) => nodeEvent switch
-    {
-        HandlerStarted started => started.Context.Size,
-        HandlerEnded ended => ended.Context.Size,
-        _ => 0,
-    };
-
     private void OnDropped(NodeEvent nodeEvent)
     {
-        Interlocked.Add(ref _bytes, -SizeOf(nodeEvent));
+        Interlocked.Add(ref _bytes, -nodeEvent.RetainedBytes);
         _feed.CountDropped();
     }
 
@@ -106,7 +98,7 @@ internal sealed class HookEntry : IDisposable
                 return;
             }
 
-            Interlocked.Add(ref _bytes, -SizeOf(nodeEvent));
+            Interlocked.Add(ref _bytes, -nodeEvent.RetainedBytes);
             try
             {
                 await _hook(nodeEvent, _removed.Token).ConfigureAwait(false);
@@ -122,7 +114,7 @@ internal sealed class HookEntry : IDisposable
         }
     }
 
-    private async Task WatchAsync(ViewFeed views)
+    private async Task WatchAsync(Feed<ClusterView> views)
     {
         try
         {

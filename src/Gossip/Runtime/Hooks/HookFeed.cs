@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Runtime;
@@ -6,19 +7,12 @@ namespace Gossip.Runtime;
 /// <summary>
 /// Distributes a node's events to its hooks (users' event callbacks). Before creating an event, callers can cheaply check whether any hook wants it.
 /// </summary>
-internal sealed class HookFeed(ILogger logger) : INodeHooks
+internal sealed class HookFeed(Feed<ClusterView> views, ILogger logger) : INodeHooks
 {
     private readonly Lock _gate = new();
     private ImmutableArray<HookEntry> _entries = [];
-    private ViewFeed? _views;
     private bool _completed;
     private long _dropped;
-    private volatile bool _wantsHandlers;
-    private volatile bool _wantsWarnings;
-
-    public bool WantsHandlers => _wantsHandlers;
-
-    public bool WantsWarnings => _wantsWarnings;
 
     /// <summary>The number of events that were dropped because a hook was too slow.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
@@ -26,16 +20,10 @@ internal sealed class HookFeed(ILogger logger) : INodeHooks
     public IDisposable Add<TEvent>(Func<TEvent, CancellationToken, ValueTask> hook)
         where TEvent : NodeEvent
     {
-        var entry = new HookEntry(this, typeof(TEvent), (nodeEvent, token) => hook((TEvent)nodeEvent, token), logger);
+        var entry = new HookEntry(this, views, typeof(TEvent), (nodeEvent, token) => hook((TEvent)nodeEvent, token), logger);
         lock (_gate)
         {
             _entries = _entries.Add(entry);
-            Refresh();
-            if (_views is not null && entry.Wants(typeof(MemberChanged)))
-            {
-                entry.Watch(_views);
-            }
-
             if (_completed)
             {
                 entry.Complete();
@@ -50,20 +38,18 @@ internal sealed class HookFeed(ILogger logger) : INodeHooks
         lock (_gate)
         {
             _entries = _entries.Remove(entry);
-            Refresh();
         }
     }
 
     public void Publish(NodeEvent nodeEvent)
     {
+        if (nodeEvent is NodeStateChanged)
+        {
+            ForwardMemberChanges(); // the task that normally does this may be behind, and after the stop the queues accept nothing
+        }
+
         foreach (var entry in _entries)
         {
-            if (nodeEvent is NodeStateChanged)
-            {
-                // Member changes are normally forwarded by a background task. It may be behind, and after the stop the queue accepts nothing.
-                entry.ForwardMemberChanges();
-            }
-
             if (entry.Wants(nodeEvent.GetType()))
             {
                 entry.Enqueue(nodeEvent);
@@ -71,19 +57,24 @@ internal sealed class HookFeed(ILogger logger) : INodeHooks
         }
     }
 
-    public bool Wants<TEvent>()
-        where TEvent : NodeEvent => _entries.Any(static entry => entry.Wants(typeof(TEvent)));
-
-    /// <summary>Starts forwarding member changes to the hooks that want them.</summary>
-    public void Watch(ViewFeed views)
+    public bool Wants(Type eventType)
     {
-        lock (_gate)
+        foreach (var entry in _entries)
         {
-            _views = views;
-            foreach (var entry in _entries.Where(static entry => entry.Wants(typeof(MemberChanged))))
+            if (entry.Wants(eventType))
             {
-                entry.Watch(views);
+                return true;
             }
+        }
+
+        return false;
+    }
+
+    public void ForwardMemberChanges()
+    {
+        foreach (var entry in _entries)
+        {
+            entry.ForwardMemberChanges();
         }
     }
 
@@ -101,10 +92,4 @@ internal sealed class HookFeed(ILogger logger) : INodeHooks
     }
 
     public void CountDropped() => Interlocked.Increment(ref _dropped);
-
-    private void Refresh()
-    {
-        _wantsHandlers = Wants<HandlerStarted>() || Wants<HandlerEnded>();
-        _wantsWarnings = Wants<NodeWarned>();
-    }
 }

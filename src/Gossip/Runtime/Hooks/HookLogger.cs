@@ -23,5 +23,5 @@ internal sealed class HookLogger(ILogger inner, HookFeed hooks) : ILogger
         }
     }
 
-    private bool IsReported(LogLevel logLevel) => logLevel is >= LogLevel.Warning and < LogLevel.None && hooks.WantsWarnings;
+    private bool IsReported(LogLevel logLevel) => logLevel is >= LogLevel.Warning and < LogLevel.None && hooks.Wants(typeof(NodeWarned));
 }

@@ -8,10 +8,6 @@ namespace Gossip;
 /// <param name="Current">The current state.</param>
 public sealed record NodeStateChanged(GossipNodeState Previous, GossipNodeState Current) : NodeEvent;
 
-/// <summary>Reports that the node is starting with the given options.</summary>
-/// <param name="Options">The options. They contain the cluster's encryption keys, so do not log them.</param>
-public sealed record NodeConfigured(GossipOptions Options) : NodeEvent;
-
 /// <summary>
 /// Reports that a member was added, changed or removed. A new hook first receives an <see cref="ClusterChangeKind.Added"/> change for each known member,
 /// including this node.

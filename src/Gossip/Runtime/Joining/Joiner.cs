@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Primitives;
@@ -12,14 +9,9 @@ namespace Gossip.Runtime;
 /// Joins a cluster through addresses, and returns a result for each address. Names are resolved anew for each join, and the endpoints of a name are tried
 /// in quick succession.
 /// </summary>
-internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint> self, TimeProvider time)
+internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resolver, Func<NodeEndpoint> self, TimeProvider time)
 {
-    /// <summary>The number of high bits that are cleared in the first join token (request id), so that incrementing the token never overflows.</summary>
-    private const int TokenHeadroomBits = 2;
-
-    private readonly ConcurrentDictionary<long, Waiter> _pending = new();
     private readonly long[] _outcomes = new long[Enum.GetValues<JoinFailure>().Length];
-    private long _lastToken = CreateFirstToken();
 
     /// <summary>The number of attempts by their outcome.</summary>
     public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes =>
@@ -39,55 +31,6 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
         catch (SeedUnresolvableException)
         {
             return [];
-        }
-    }
-
-    public void OnSettled(in EngineEvent settled)
-    {
-        if (_pending.TryRemove(settled.Token, out var waiter))
-        {
-            waiter.Completion.TrySetResult(settled);
-        }
-    }
-
-    /// <summary>
-    /// Handles a peer's report that the encryption keys differ, by failing the pending joins through that endpoint. The report is not authenticated. That
-    /// is acceptable, because an attacker who can forge it could just as well break the connection. The membership engine does not see the report, so a
-    /// valid answer that arrives later still takes effect.
-    /// </summary>
-    public void OnKeyMismatch(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.KeyMismatch);
-
-    /// <summary>Handles a web server that refused the bearer token.</summary>
-    public void OnTokenRefused(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.TokenRefused);
-
-    /// <summary>Handles a failed TLS connection to an endpoint.</summary>
-    public void OnTlsRefused(in NodeEndpoint endpoint, TlsRefusedException refused) => Complete(
-        endpoint,
-        refused.Fault switch
-        {
-            TlsFault.Certificate => JoinStatus.CertificateRefused,
-            TlsFault.Node => JoinStatus.NodeIdRefused,
-            _ => JoinStatus.TlsMismatch,
-        },
-        refused.Message);
-
-    private void Complete(in NodeEndpoint endpoint, JoinStatus status, string? reason = null)
-    {
-        foreach (var (token, waiter) in _pending)
-        {
-            if (waiter.Endpoint == endpoint)
-            {
-                OnSettled(new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Reason = reason });
-            }
-        }
-    }
-
-    /// <summary>Ends all joins when the node stops.</summary>
-    public void Stop()
-    {
-        foreach (var token in _pending.Keys)
-        {
-            OnSettled(new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Status = JoinStatus.Stopped });
         }
     }
 
@@ -142,40 +85,17 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
 
     private async Task<JoinResult> JoinOnceAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
     {
-        var token = Interlocked.Increment(ref _lastToken);
-        var waiter = new Waiter(endpoint);
-        _pending[token] = waiter;
         try
         {
-            await pump.CallAsync(
-                (engine, now) =>
-                {
-                    engine.Join(now, endpoint, token);
-                    return true;
-                },
-                cancellationToken).ConfigureAwait(false);
-            var settled = await waiter.Completion.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var settled = await pending.RequestAsync(
+                endpoint, token => pump.CallAsync((engine, now) => engine.Join(now, endpoint, token), cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
             return CreateResult(address, endpoint, settled.Status, settled.Subject, settled.Reason);
         }
         catch (GossipStateException)
         {
             return CreateResult(address, endpoint, JoinStatus.Stopped, null); // the node has stopped
         }
-        finally
-        {
-            _pending.TryRemove(token, out _);
-        }
-    }
-
-    /// <summary>
-    /// Generates the first join token, the number that ties an answer to its join request. It is random, so that a replayed answer to an earlier run's
-    /// request does not match.
-    /// </summary>
-    private static long CreateFirstToken()
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        RandomNumberGenerator.Fill(bytes);
-        return (long)(BinaryPrimitives.ReadUInt64BigEndian(bytes) >> TokenHeadroomBits);
     }
 
     private static JoinResult CreateResult(string address, NodeEndpoint endpoint, JoinStatus status, NodeInstance? acceptedBy, string? reason = null)
@@ -222,11 +142,5 @@ internal sealed class Joiner(Pump pump, SeedResolver resolver, Func<NodeEndpoint
             ? new JoinResult(address, failure, acceptedBy, null)
             : new JoinResult(
                 address, failure, null, new GossipJoinException(failure, $"Cannot join through {UntrustedText.Clean(address)} ({endpoint}): {problem}"));
-    }
-
-    /// <summary>A caller that waits for the outcome of a join through an endpoint.</summary>
-    private sealed record Waiter(NodeEndpoint Endpoint)
-    {
-        public TaskCompletionSource<EngineEvent> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -13,7 +13,7 @@ namespace Gossip.Runtime;
 /// One DNS name can resolve to several nodes, and nodes that start at the same time each join the first one that answers. This can create separate groups
 /// behind one name. Every endpoint of a name is therefore retried, or those groups would never merge.
 /// </remarks>
-internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sources, TimeProvider time, ILogger logger, TimeSpan maxDelay)
+internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSources sources, TimeProvider time, ILogger logger, TimeSpan maxDelay)
 {
     public static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);
 
@@ -111,7 +111,8 @@ internal sealed class SeedRetry(Joiner joiner, ViewFeed views, SeedSources sourc
     /// </summary>
     private async Task IdleAsync(ClusterView current, CancellationToken cancellationToken)
     {
-        var change = views.ChangeAfter(current);
+        _ = views.Read(out var latest, out var next);
+        var change = latest == current ? next : Task.CompletedTask;
         var step = sources.IsEmpty || PollInterval > maxDelay ? maxDelay : PollInterval;
         for (var waited = TimeSpan.Zero; waited < maxDelay; waited += step)
         {

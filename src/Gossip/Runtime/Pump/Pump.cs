@@ -8,15 +8,14 @@ using Gossip.Wire;
 namespace Gossip.Runtime;
 
 /// <summary>
-/// The processing loop that runs a node's membership engine. It feeds the engine packets and commands from a bounded queue. It then processes the engine's
-/// output (the outbox), and sets a timer for the engine's next deadline. Users' messages bypass the queue.
+/// Runs a node's membership engine. It feeds the engine packets and commands from a bounded queue. It then processes the engine's
+/// output (the outbox), and sets a timer for the engine's next deadline. Other packets bypass it; see <see cref="PacketSwitch"/>.
 /// </summary>
 /// <remarks>
-/// The pump has no thread of its own: queueing an item starts it, unless it is already running. Most callers leave it to the <see cref="Scheduler"/>. The
-/// exceptions are the timer callback and the thread that reads datagrams, which run one batch of items inline. They do so because, in a quiet cluster, waking
+/// The timer callback and the thread that reads datagrams run one batch of items inline. They do so because, in a quiet cluster, waking
 /// another thread costs more than the work itself. In measurements, those wake-ups took two thirds of an idle node's processor time.
 /// </remarks>
-internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsyncDisposable
+internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
 {
     /// <summary>
     /// The maximum number of queued packets and commands. When the queue is full, datagrams are dropped, and connections stop reading until there is room.
@@ -34,45 +33,38 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     /// <summary>The size of the outbox, in bytes, at which a batch ends early so that the outbox is processed.</summary>
     private const int FlushBytes = 1024 * 1024;
 
-    /// <summary>The maximum number of items that are handled before the outbox is processed and the timer is checked.</summary>
-    private const int BatchSize = 64;
-
-    private readonly ITransport _transport;
-    private readonly IPumpOwner _owner;
     private readonly Outbox _outbox = new();
     private readonly Channel<PumpItem> _queue;
     private readonly SemaphoreSlim _frameSlots = new(FrameSlots, FrameSlots);
     private readonly SemaphoreSlim _largeFrameSlots = new(LargeFrameSlots, LargeFrameSlots);
     private readonly int _largeFrameThreshold;
     private readonly int _maxFrameSize;
-    private readonly Scheduler _scheduler;
     private readonly PumpTimer _timer;
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PumpCall> _calls = [];
     private GossipEngine _engine;
-    private bool _started;
-    private int _isRunning = 1; // 1 while a thread runs the pump, and also before the start and after the end
-    private volatile bool _stopping;
     private long _datagramsDropped;
 
-    public Pump(ITransport transport, EngineOptions engineOptions, IPumpOwner owner, TimeProvider time)
+    public Pump(ITransport transport, EngineOptions engineOptions, TimeProvider time)
+        : base(Scheduler.For(time))
     {
-        _transport = transport;
         Links = new PumpLinks(transport);
-        _owner = owner;
         Clock = new PumpClock(time);
         _engine = new GossipEngine(engineOptions, _outbox);
         _largeFrameThreshold = PacketComposer.MaxFrameSize(engineOptions);
         _maxFrameSize = PacketComposer.MaxReceivedFrameSize(engineOptions);
         _queue = Channel.CreateBounded<PumpItem>(new BoundedChannelOptions(QueueCapacity) { SingleReader = true });
-        _scheduler = Scheduler.For(time);
         _timer = new PumpTimer(time, Clock, OnTimer);
     }
 
-    public long DatagramsDropped => Interlocked.Read(ref _datagramsDropped);
+    /// <summary>Raised when the engine's member table has changed in a way that affects the view. Handlers of all events run on the pump.</summary>
+    public event Action<GossipEngine>? ViewChanged;
 
-    /// <summary>Whether the pump is running, or is scheduled to run.</summary>
-    public bool IsBusy => Volatile.Read(ref _isRunning) != 0 && !_stopping;
+    public event Action<EngineEvent>? EventRaised;
+
+    /// <summary>Raised with the reason why a frame could not be sent, just before the engine fails the pending joins through that peer.</summary>
+    public event Action<NodeEndpoint, Exception?>? Undeliverable;
+
+    public long DatagramsDropped => Interlocked.Read(ref _datagramsDropped);
 
     /// <summary>The number of waiting packets and commands.</summary>
     public int QueueLength => _queue.Reader.Count;
@@ -87,13 +79,16 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
 
     public Moment Now => Clock.Now;
 
-    public void Start()
-    {
-        _started = true;
-        Volatile.Write(ref _isRunning, 0);
-        Wake(inline: false);
-        _transport.Start(this);
-    }
+    protected override bool HasWork => _queue.Reader.TryPeek(out _);
+
+    /// <summary>Runs a command on the pump.</summary>
+    public Task CallAsync(Action<GossipEngine, Moment> command, CancellationToken cancellationToken) => CallAsync(
+        (engine, now) =>
+        {
+            command(engine, now);
+            return true;
+        },
+        cancellationToken);
 
     /// <summary>Runs a command on the pump and returns its result.</summary>
     public async Task<T> CallAsync<T>(Func<GossipEngine, Moment, T> command, CancellationToken cancellationToken)
@@ -124,69 +119,31 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         Wake(inline: true);
     }
 
+    public void OnReaderBusy() => _timer.OnReaderBusy();
+
     public void OnDatagram(in NodeEndpoint from, ReadOnlySpan<byte> packet)
     {
-        _timer.OnReaderBusy();
-        if (!PacketHeader.TryRead(packet, out var header))
+        var item = PumpItem.FromPacket(from, 0, packet);
+        if (!_queue.Writer.TryWrite(item))
         {
-            return;
+            item.ReturnBuffer();
+            Interlocked.Increment(ref _datagramsDropped);
         }
 
-        if (header.Kind == PacketKind.Data)
-        {
-            _owner.OnDataPacket(header, packet, null);
-        }
-        else if (header.Kind is not (PacketKind.Agreement or PacketKind.Stream)) // these two kinds are sent on connections only
-        {
-            var item = PumpItem.FromPacket(from, 0, packet);
-            if (!_queue.Writer.TryWrite(item))
-            {
-                item.ReturnBuffer();
-                Interlocked.Increment(ref _datagramsDropped);
-            }
-
-            Wake(inline: true);
-        }
+        Wake(inline: true);
     }
 
     public ValueTask OnFrameAsync(ITransportConnection connection, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken)
     {
-        if (!PacketHeader.TryRead(packet.Span, out var header))
-        {
-            connection.Close(new InvalidDataException("Received a frame that is not a gossip packet."));
-            return ValueTask.CompletedTask;
-        }
-
-        if (connection.RemoteNode is { IsNone: false } authenticated && authenticated != header.Sender.Id)
-        {
-            _owner.OnImpostor(authenticated, header.Sender.Id, connection);
-            connection.Close(new InvalidDataException($"Node {authenticated} sent a packet as node {header.Sender.Id}."));
-            return ValueTask.CompletedTask;
-        }
-
-        Links.Add(connection, header.Sender);
-        if (header.Kind == PacketKind.Data)
-        {
-            _owner.OnDataPacket(header, packet.Span, connection);
-            return ValueTask.CompletedTask;
-        }
-
-        if (header.Kind == PacketKind.Stream)
-        {
-            _owner.OnStreamPacket(header, packet.Span, connection);
-            return ValueTask.CompletedTask;
-        }
-
-        if (header.Kind == PacketKind.Agreement)
-        {
-            _owner.OnAgreementPacket(header, packet.Span, connection);
-            return ValueTask.CompletedTask;
-        }
-
         if (packet.Length > _maxFrameSize)
         {
             connection.Close(new InvalidDataException($"Received a control frame of {packet.Length} bytes. At most {_maxFrameSize} are allowed."));
             return ValueTask.CompletedTask;
+        }
+
+        if (PacketHeader.TryRead(packet.Span, out var header))
+        {
+            Links.Add(connection, header.Sender);
         }
 
         return EnqueueAsync(connection, packet, cancellationToken);
@@ -194,12 +151,8 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
 
     public void OnDisconnected(ITransportConnection connection, Exception? error)
     {
-        Links.Remove(connection);
-        _owner.OnConnectionEnded(connection);
         if (!connection.Peer.IsNone)
         {
-            _owner.OnPeerUnreachable(connection.Peer);
-
             // A close without an error is reported too, because it may be a killed process. Only the engine can distinguish a crash from a leave.
             Post(new PumpItem(error is null ? PumpItemKind.Closed : PumpItemKind.Disconnected) { Endpoint = connection.Peer });
         }
@@ -207,47 +160,130 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
 
     public void OnFrameUndeliverable(in NodeEndpoint to, ReadOnlySpan<byte> packet, Exception error)
     {
-        if (PacketHeader.TryRead(packet, out var header) && header.Kind == PacketKind.Data)
-        {
-            _owner.OnDataUndeliverable(to, packet);
-        }
-        else if (header.Kind == PacketKind.Stream)
-        {
-            _owner.OnStreamUndeliverable(packet);
-        }
-        else
-        {
-            if (header.Kind == PacketKind.Agreement)
-            {
-                _owner.OnPeerUnreachable(to);
-            }
-
-            var kind = error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? PumpItemKind.Refused : PumpItemKind.Undeliverable;
-            Post(new PumpItem(kind) { Endpoint = to, Error = error });
-        }
+        var kind = error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? PumpItemKind.Refused : PumpItemKind.Undeliverable;
+        Post(new PumpItem(kind) { Endpoint = to, Error = error });
     }
 
     public void OnDatagramSendFailed(in NodeEndpoint to, Exception error) => Post(new PumpItem(PumpItemKind.SendFailed) { Endpoint = to });
 
-    public void OnSendSpaceAvailable(ITransportConnection connection) => _owner.OnRoom(connection);
-
-    public void OnTlsRefused(in NodeEndpoint dialled, TlsRefusedException reason) => _owner.OnTlsRefused(dialled, reason);
-
-    public void OnAcceptFailed(Exception error) => _owner.OnAcceptFailed(error);
-
     public async ValueTask DisposeAsync()
     {
-        _stopping = true;
-        Wake(inline: false);
-        if (_started)
-        {
-            await _ended.Task.ConfigureAwait(false);
-        }
-
+        await StopAsync().ConfigureAwait(false);
         await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
-    void IThreadPoolWorkItem.Execute() => Run();
+    protected override void Work()
+    {
+        for (var i = 0; i < BatchSize && _outbox.Size < FlushBytes && _queue.Reader.TryRead(out var item); i++)
+        {
+            Handle(item);
+            item.ReturnBuffer();
+        }
+
+        Flush();
+    }
+
+    protected override void End(bool hasFailed)
+    {
+        _queue.Writer.TryComplete();
+        foreach (var call in _calls)
+        {
+            call.Fail(new GossipStateException("The call", GossipNodeState.Stopped));
+        }
+
+        while (_queue.Reader.TryRead(out var item))
+        {
+            item.Call?.Fail(new GossipStateException("The call", GossipNodeState.Stopped));
+            item.ReturnBuffer();
+        }
+    }
+
+    private void Handle(in PumpItem item)
+    {
+        if (item.Call is not null)
+        {
+            _calls.Add(item.Call); // first, so that the caller gets a result even if something below fails
+        }
+
+        var now = Now;
+        switch (item.Kind)
+        {
+            case PumpItemKind.Packet:
+                _engine.OnPacket(now, new PacketSource(item.Endpoint, item.ConnectionId), item.Buffer.AsSpan(0, item.Length));
+                if (item.ConnectionId != 0)
+                {
+                    SlotsFor(item.Length).Release();
+                }
+
+                Links.Bind(item, _engine.Table);
+                break;
+            case PumpItemKind.Undeliverable or PumpItemKind.Refused:
+                Undeliverable?.Invoke(item.Endpoint, item.Error); // first, because the engine would fail the joins without giving the reason
+                _engine.OnUndeliverable(now, item.Endpoint, refused: item.Kind == PumpItemKind.Refused);
+                break;
+            case PumpItemKind.Disconnected:
+                _engine.OnDisconnected(now, item.Endpoint);
+                break;
+            case PumpItemKind.Closed:
+                _engine.OnClosed(now, item.Endpoint);
+                break;
+            case PumpItemKind.SendFailed:
+                _engine.OnSendFailed(now);
+                break;
+            case PumpItemKind.Call:
+                item.Call!.Run(_engine, now);
+                break;
+            default:
+                break; // a Wake item only makes the pump run, so that Flush checks the engine's deadline
+        }
+    }
+
+    /// <summary>Ticks the engine if its deadline has passed, and then processes its outbox.</summary>
+    private void Flush()
+    {
+        if (_engine.NextDeadline <= Clock.Ticks)
+        {
+            _engine.OnTick(Now);
+        }
+
+        // Handling an event can replace the engine, which fills the outbox again.
+        while (_outbox.Transmits.Count > 0 || _outbox.Events.Count > 0 || _outbox.ViewChanged)
+        {
+            if (_outbox.ViewChanged)
+            {
+                // Publish the view before sending packets, so that this node already uses the new view when a peer receives an acknowledgement.
+                ViewChanged?.Invoke(_engine);
+            }
+
+            Links.Transmit(_outbox);
+            var events = _outbox.Events.ToArray();
+            _outbox.Clear();
+
+            foreach (var engineEvent in events)
+            {
+                if (engineEvent is { Kind: EngineEventKind.StateChanged, Before: not (MemberState.Joining or MemberState.Left), After: MemberState.Dead })
+                {
+                    Links.Disconnect(engineEvent.Subject, engineEvent.Endpoint);
+                }
+
+                EventRaised?.Invoke(engineEvent);
+            }
+        }
+
+        foreach (var call in _calls)
+        {
+            call.Complete();
+        }
+
+        _calls.Clear();
+        _timer.Arm(_engine.NextDeadline);
+    }
+
+    private void OnTimer()
+    {
+        _queue.Writer.TryWrite(new PumpItem(PumpItemKind.Wake));
+        Wake(inline: true);
+    }
 
     private async ValueTask EnqueueAsync(ITransportConnection connection, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken)
     {
@@ -256,7 +292,7 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
         var hasSlot = false;
         try
         {
-            await Strand.EnterAsync(slots, Strand.Current(_scheduler), cancellationToken).ConfigureAwait(false);
+            await Strand.EnterAsync(slots, Strand.Current(Scheduler), cancellationToken).ConfigureAwait(false);
             hasSlot = true;
             item = PumpItem.FromPacket(connection.Peer, connection.Id, packet.Span); // copied only once the frame has a slot, to bound memory
             await _queue.Writer.WriteAsync(item, cancellationToken).ConfigureAwait(false);
@@ -278,26 +314,5 @@ internal sealed partial class Pump : ITransportSink, IThreadPoolWorkItem, IAsync
     {
         _queue.Writer.TryWrite(item);
         Wake(inline: false);
-    }
-
-    /// <summary>
-    /// Starts the pump unless it is already running. No item is missed, because a running pump checks the queue once more before it goes idle.
-    /// </summary>
-    /// <param name="inline">Whether a batch may run inline on the calling thread. If so, the caller must not hold a lock.</param>
-    private void Wake(bool inline)
-    {
-        if (Interlocked.Exchange(ref _isRunning, 1) != 0)
-        {
-            return;
-        }
-
-        if (inline)
-        {
-            Run();
-        }
-        else
-        {
-            _scheduler.Queue(this);
-        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 
@@ -31,7 +32,11 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
     private ImmutableSortedDictionary<NodeId, GroupMember<TData>> _members = ImmutableSortedDictionary<NodeId, GroupMember<TData>>.Empty;
 
     internal NodeGroup(
-        ViewFeed views, Predicate<ClusterMember> belongs, Func<ClusterMember, TData> added, Action<ClusterMember, TData>? removed, ILogger logger)
+        Feed<ClusterView> views,
+        Predicate<ClusterMember> belongs,
+        Func<ClusterMember, TData> added,
+        Action<ClusterMember, TData>? removed,
+        ILogger logger)
     {
         (_belongs, _added, _removed, _logger) = (belongs, added, removed, logger);
         ApplyView(views.Current); // so that the group already contains the present members
@@ -58,7 +63,7 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
         await _watching.ConfigureAwait(false);
     }
 
-    private async Task WatchAsync(ViewFeed views)
+    private async Task WatchAsync(Feed<ClusterView> views)
     {
         try
         {

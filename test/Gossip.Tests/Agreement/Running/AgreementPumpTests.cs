@@ -29,8 +29,8 @@ public sealed class AgreementPumpTests
                     ended.TrySetResult(result);
                 }
             },
-            error => ended.TrySetException(error),
             clock);
+        pump.Failed += error => ended.TrySetException(error);
         pump.Start();
         pump.Post((engine, now) =>
         {
@@ -46,7 +46,8 @@ public sealed class AgreementPumpTests
     {
         var errors = 0;
         var outbox = new AgreementOutbox();
-        var pump = new AgreementPump(Engine(outbox), outbox, _ => throw new InvalidOperationException("broken"), _ => Interlocked.Increment(ref errors), TimeProvider.System);
+        var pump = new AgreementPump(Engine(outbox), outbox, _ => throw new InvalidOperationException("broken"), TimeProvider.System);
+        pump.Failed += _ => Interlocked.Increment(ref errors);
         pump.Start();
         await pump.Ended.InTime();
         Assert.Equal(2, errors);
@@ -58,7 +59,7 @@ public sealed class AgreementPumpTests
     public async Task Pump_refuses_posts_when_its_queue_is_full()
     {
         var outbox = new AgreementOutbox();
-        var pump = new AgreementPump(Engine(outbox), outbox, _ => { }, _ => { }, TimeProvider.System); // not started: nothing is run
+        var pump = new AgreementPump(Engine(outbox), outbox, _ => { }, TimeProvider.System); // not started: nothing is run
         const int Large = 16 * 1024 * 1024;
         var taken = Enumerable.Range(0, 8).Count(_ => pump.TryPost(static (_, _) => { }, Large));
         Assert.Equal(3, taken); // with what they cost beyond their bytes

@@ -116,7 +116,7 @@ public class LanePeerTests
     private static void Send(TestNode from, TestNode to, LaneHeader header)
     {
         var packet = new byte[LaneFrame.HeaderRoom];
-        ((INodeContext)from).Header().Write(packet);
+        from.Header().Write(packet);
         var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
         header.Write(ref writer);
         from.Cluster.Network.Send(from, to.LocalEndpoint, packet.AsSpan(0, PacketHeader.Size + writer.Position), isFrame: true);

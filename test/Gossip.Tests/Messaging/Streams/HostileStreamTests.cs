@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Streams;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Node;
@@ -86,12 +87,12 @@ public sealed class HostileStreamTests
                 size += body.Length;
             }
 
-            b.Streams.OnPacket(header, packet.AsSpan(0, size), connection);
+            ((INodeService)b.Streams).OnPacket(header, packet.AsSpan(0, size), connection);
             Assert.InRange(b.Streams.Count, 0, new StreamingOptions().MaxStreamsPerPeer);
         }
 
         Assert.True(b.Streams.Counters.Accepted.Value > 0 && b.Streams.Counters.Dropped.Value > 0, "nothing was exercised");
-        b.Streams.OnDisconnected(connection);
+        ((INodeService)b.Streams).OnLinkEvent(new(LinkEventKind.Closed, default, connection));
         await cluster.NothingLeftAsync();
     }
 

@@ -1,5 +1,6 @@
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Streams;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
@@ -34,7 +35,7 @@ public sealed class StreamTurnTests
         for (var number = 1UL; number <= Streams; number++)
         {
             var open = StreamPacket.WriteOpen(header, new DeliveryAddress(b.Instance, number), Type, 1 << 20, 0, null);
-            b.Streams.OnPacket(header, open, connection);
+            ((INodeService)b.Streams).OnPacket(header, open, connection);
         }
 
         await Awaiting.UntilAsync(() => Volatile.Read(ref written) == Streams);
@@ -50,13 +51,13 @@ public sealed class StreamTurnTests
         }
 
         Assert.Empty(Give(1));
-        b.Streams.OnDisconnected(connection);
+        ((INodeService)b.Streams).OnLinkEvent(new(LinkEventKind.Closed, default, connection));
         await cluster.NothingLeftAsync();
 
         (MessageKind Kind, ulong Number)[] Give(int room)
         {
             connection.Room = room;
-            b.Streams.OnSendSpaceAvailable(connection);
+            ((INodeService)b.Streams).OnLinkEvent(new(LinkEventKind.HasRoom, default, connection));
             return connection.Take();
         }
     }

@@ -48,7 +48,7 @@ public sealed class ClientSubscriptionTests
         _bytes = 0;
         await _cluster.Run(Task.Delay(ClientProxies.Lease * 4, _cluster.Clock, Token));
         Assert.InRange(_bytes, 1, all); // for 20 renewals
-        Assert.Equal(Many, _member.Messages.Topics.SubscriptionCount);
+        Assert.Equal(Many, _member.Topics.SubscriptionCount);
     }
 
     [Theory]
@@ -74,7 +74,7 @@ public sealed class ClientSubscriptionTests
         await SubscribeAsync("a");
         await SubscribeAsync("b");
         _member.Client = null; // the connection is lost
-        await _cluster.RunUntil(() => _member.Messages.Topics.SubscriptionCount == 0);
+        await _cluster.RunUntil(() => _member.Topics.SubscriptionCount == 0);
         _member.Client = _client.Self;
         await SubscribeAsync("c");
         Assert.Equal("1 1 1", await PublishAsync("a", "b", "c"));
@@ -83,7 +83,7 @@ public sealed class ClientSubscriptionTests
     [Fact]
     public async Task Refused_subscription_of_a_client_names_the_limit_of_the_member()
     {
-        await _cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => _member.Messages.Topics.SubscribeAsync($"own.{i}", static (_, _) => default, cancellationToken: Token))));
+        await _cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => _member.Topics.SubscribeAsync($"own.{i}", static (_, _) => default, cancellationToken: Token))));
         var error = await Assert.ThrowsAsync<SubscribeException>(() => SubscribeAsync("a"));
         Assert.Contains($"{_member.Self} refused: ", error.Message, StringComparison.Ordinal);
         Assert.Contains($"at most {GossipTopics.MaxSubscriptions} are allowed", error.Message, StringComparison.Ordinal);
@@ -112,7 +112,7 @@ public sealed class ClientSubscriptionTests
     private Task<IAsyncDisposable> SubscribeAsync(string pattern) => _cluster.Run(Subscribing(pattern));
 
     private Task<IAsyncDisposable> Subscribing(string pattern) =>
-        _client.Messages.Topics.SubscribeAsync(pattern, static (_, _) => default, new SubscribeOptions { Timeout = TimeSpan.FromMinutes(5) }, Token);
+        _client.Topics.SubscribeAsync(pattern, static (_, _) => default, new SubscribeOptions { Timeout = TimeSpan.FromMinutes(5) }, Token);
 
     /// <summary>Publishes to each topic, and returns the numbers of subscribers that handled it.</summary>
     private async Task<string> PublishAsync(params string[] topics)
@@ -120,7 +120,7 @@ public sealed class ClientSubscriptionTests
         List<int> handled = [];
         foreach (var topic in topics)
         {
-            var result = await _cluster.Run(_member.Messages.Topics.PublishAsync(topic, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
+            var result = await _cluster.Run(_member.Topics.PublishAsync(topic, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
             handled.Add(result.Targets.Count(static target => target.Succeeded));
         }
 

@@ -38,7 +38,7 @@ public class TopicSpreadTests
                     try
                     {
                         var options = new SubscribeOptions { Timeout = TimeSpan.FromSeconds(random.Next(1, 10)) };
-                        there.Add((node, pattern, await cluster.Run(node.Messages.Topics.SubscribeAsync(pattern, (_, _) => default, options, Token))));
+                        there.Add((node, pattern, await cluster.Run(node.Topics.SubscribeAsync(pattern, (_, _) => default, options, Token))));
                     }
                     catch (SubscribeException)
                     {
@@ -94,7 +94,7 @@ public class TopicSpreadTests
         {
             var heard = new ConcurrentBag<NodeInstance>();
             var subscriber = cluster.Nodes[random.Next(3)];
-            await cluster.Run(subscriber.Messages.Topics.SubscribeAsync(
+            await cluster.Run(subscriber.Topics.SubscribeAsync(
                 $"round.{round}",
                 (context, _) =>
                 {
@@ -104,7 +104,7 @@ public class TopicSpreadTests
                 minutes,
                 Token));
             var options = new SendOptions { Timeout = TimeSpan.FromMinutes(5) };
-            var results = await cluster.Run(Task.WhenAll(cluster.Nodes.Select(node => node.Messages.Topics.PublishAsync($"round.{round}", Type, MessagePayload.Empty, options, Token).AsTask())));
+            var results = await cluster.Run(Task.WhenAll(cluster.Nodes.Select(node => node.Topics.PublishAsync($"round.{round}", Type, MessagePayload.Empty, options, Token).AsTask())));
             Assert.All(results, result => Assert.Equal(subscriber.Self, Assert.Single(result.Targets).Target));
             Assert.All(results, result => Assert.True(result.Succeeded, $"seed {seed}, round {round}: {result.Targets[0]}"));
             Assert.Equal(cluster.Nodes.Select(node => node.Id).Order(), heard.Select(from => from.Id).Order());
@@ -126,7 +126,7 @@ public class TopicSpreadTests
         for (var i = 0; i < Subscriptions; i++)
         {
             bytes = 0;
-            await cluster.Run(cluster.Nodes[0].Messages.Topics.SubscribeAsync($"topic.{i:000}", (_, _) => default, cancellationToken: Token));
+            await cluster.Run(cluster.Nodes[0].Topics.SubscribeAsync($"topic.{i:000}", (_, _) => default, cancellationToken: Token));
             costs.Add(bytes);
         }
 
@@ -141,18 +141,18 @@ public class TopicSpreadTests
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         for (var i = 0; i < Subscriptions; i++)
         {
-            await cluster.Run(a.Messages.Topics.SubscribeAsync($"topic.{i}", (_, _) => default, cancellationToken: Token));
+            await cluster.Run(a.Topics.SubscribeAsync($"topic.{i}", (_, _) => default, cancellationToken: Token));
         }
 
         a.State = MemberState.Dead;
         b.See(100, cluster.Nodes);
-        await cluster.RunUntil(() => b.Messages.Topics.KnownMemberCount == 0);
+        await cluster.RunUntil(() => b.Topics.KnownMemberCount == 0);
         a.State = MemberState.Alive;
         b.See(101, cluster.Nodes);
-        await cluster.Run(a.Messages.Topics.SubscribeAsync("last", (_, _) => default, cancellationToken: Token));
+        await cluster.Run(a.Topics.SubscribeAsync("last", (_, _) => default, cancellationToken: Token));
         foreach (var topic in new[] { "topic.0", "last" })
         {
-            Assert.Single((await cluster.Run(b.Messages.Topics.PublishAsync(topic, Type, MessagePayload.Empty, cancellationToken: Token).AsTask())).Targets);
+            Assert.Single((await cluster.Run(b.Topics.PublishAsync(topic, Type, MessagePayload.Empty, cancellationToken: Token).AsTask())).Targets);
         }
     }
 
@@ -161,12 +161,12 @@ public class TopicSpreadTests
     {
         const int Replaced = 60;
         var cluster = TestCluster.Of(2);
-        var topics = cluster.Nodes[0].Messages.Topics;
+        var topics = cluster.Nodes[0].Topics;
         var first = await cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions - 24).Select(i => SubscribeAsync($"old.{i}"))));
         var ends = first.Take(Replaced).Select(static one => one.DisposeAsync().AsTask()).ToArray();
         await cluster.Run(Task.WhenAll(Enumerable.Range(0, Replaced).Select(i => SubscribeAsync($"new.{i}"))));
         await cluster.Run(Task.WhenAll(ends));
-        Assert.Single((await cluster.Run(cluster.Nodes[1].Messages.Topics.PublishAsync("new.59", Type, MessagePayload.Empty, cancellationToken: Token).AsTask())).Targets);
+        Assert.Single((await cluster.Run(cluster.Nodes[1].Topics.PublishAsync("new.59", Type, MessagePayload.Empty, cancellationToken: Token).AsTask())).Targets);
 
         Task<IAsyncDisposable> SubscribeAsync(string pattern) => topics.SubscribeAsync(pattern, (_, _) => default, cancellationToken: Token);
     }
@@ -187,14 +187,14 @@ public class TopicSpreadTests
         var timeout = TimeSpan.FromSeconds(10);
         for (var i = 0; i < 4; i++)
         {
-            var result = await cluster.Run(a.Messages.Topics.PublishAsync("t", Type, MessagePayload.Empty, new SendOptions { Timeout = timeout }, Token).AsTask());
+            var result = await cluster.Run(a.Topics.PublishAsync("t", Type, MessagePayload.Empty, new SendOptions { Timeout = timeout }, Token).AsTask());
             Assert.Equal([(b.Self, null, SendOutcome.Unreachable), (c.Self, "g", SendOutcome.Handled)], result.Targets.Select(target => (target.Target, target.QueueGroup, target.Outcome)));
         }
 
         Assert.Equal([c.Id, c.Id, c.Id, c.Id], heard);
-        Assert.Equal(2, a.Messages.Topics.Counters.Failovers);
+        Assert.Equal(2, a.Topics.Counters.Failovers);
 
-        Task<IAsyncDisposable> SubscribeAsync(TestNode node, string? group) => cluster.Run(node.Messages.Topics.SubscribeAsync(
+        Task<IAsyncDisposable> SubscribeAsync(TestNode node, string? group) => cluster.Run(node.Topics.SubscribeAsync(
             "t",
             (_, _) =>
             {
@@ -243,7 +243,7 @@ public class TopicSpreadTests
         for (var attempt = 0; attempt < 100; attempt++)
         {
             cluster.Publish();
-            var result = await cluster.Run(publisher.Messages.Topics.PublishAsync(topic, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
+            var result = await cluster.Run(publisher.Topics.PublishAsync(topic, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
             found = [.. result.Targets.Select(target => target.Target.Id)];
             if (found.SequenceEqual(expected) && result.Succeeded)
             {

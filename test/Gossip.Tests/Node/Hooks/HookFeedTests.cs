@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
@@ -46,14 +47,13 @@ public sealed class HookFeedTests
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var node = cluster.Nodes.First();
-        var views = new ViewFeed(node.View);
+        var views = new Feed<ClusterView>(node.View);
         var other = await cluster.AddAsync(options => options.Seeds.Add(LocalCluster.Address(node)));
         await node.SeesAsync(other.Id, MemberState.Alive);
-        var feed = new HookFeed(NullLogger.Instance);
+        var feed = new HookFeed(views, NullLogger.Instance);
         var heard = new ConcurrentQueue<NodeEvent>();
         using var hook = feed.Add<NodeEvent>((happened, _) => Note(heard, happened));
 
-        feed.Watch(views);
         views.Publish(node.View);
         views.Complete();
         feed.Publish(new NodeStateChanged(GossipNodeState.Stopping, GossipNodeState.Stopped));
@@ -166,11 +166,11 @@ public sealed class HookFeedTests
             heard.Enqueue(happened);
         });
         var all = Enumerable.Range(0, 2000).Select(i => new BroadcastSent(i, 0, new SendResult([]))).ToArray();
-        Array.ForEach(all, node.Hooks.Publish);
+        Array.ForEach(all, node.Context.Hooks.Publish);
         release.SetResult();
-        await Awaiting.UntilAsync(() => heard.Count + node.Hooks.Dropped == all.Length);
+        await Awaiting.UntilAsync(() => heard.Count + node.Context.Hooks.Dropped == all.Length);
         Assert.Same(all[^1], heard.Last());
-        Assert.InRange(node.Hooks.Dropped, 2000 - 1024 - 1, 2000 - 1024);
+        Assert.InRange(node.Context.Hooks.Dropped, 2000 - 1024 - 1, 2000 - 1024);
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class HookFeedTests
             Assert.True((await a.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[size]), cancellationToken: Token)).Succeeded);
         }
 
-        await Awaiting.UntilAsync(() => b.Hooks.Dropped >= 24 - 16 - 1);
+        await Awaiting.UntilAsync(() => b.Context.Hooks.Dropped >= 24 - 16 - 1);
         release.SetResult();
     }
 

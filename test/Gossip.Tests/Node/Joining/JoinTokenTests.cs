@@ -22,18 +22,14 @@ public sealed class JoinTokenTests
     private static async Task<long> FirstTokenAsync()
     {
         long token = 0;
-        Joiner? joiner = null;
-        var transport = new KeptTransport();
-        var owner = new ScriptedOwner
+        var (transport, joins) = (new KeptTransport(), new PendingJoins());
+        await using var pump = new Pump(transport, TestNodes.Options('a'), TimeProvider.System);
+        pump.EventRaised += item =>
         {
-            Event = item =>
-            {
-                token = item.Token;
-                joiner!.OnSettled(item);
-            },
+            token = item.Token;
+            joins.OnSettled(item);
         };
-        await using var pump = new Pump(transport, TestNodes.Options('a'), owner, TimeProvider.System);
-        joiner = new Joiner(pump, new SeedResolver(), () => TestNodes.Endpoint('a'), TimeProvider.System);
+        var joiner = new Joiner(pump, joins, new SeedResolver(), () => TestNodes.Endpoint('a'), TimeProvider.System);
         transport.Sent = to => pump.OnFrameUndeliverable(to, [], new IOException()); // no node is there, so the join ends at once
         pump.Start();
         await joiner.JoinAsync(["127.0.0.1:9"], TestContext.Current.CancellationToken);

@@ -28,22 +28,19 @@ public sealed class JoinerTests : IAsyncDisposable
 
     public JoinerTests()
     {
-        Joiner? joiner = null;
-        var owner = new ScriptedOwner
+        var joins = new PendingJoins();
+        _pump = new Pump(_transport, TestNodes.Options('a'), TimeProvider.System);
+        _pump.EventRaised += item =>
         {
-            Event = item =>
+            if (item.Kind == EngineEventKind.JoinSettled)
             {
-                if (item.Kind == EngineEventKind.JoinSettled)
-                {
-                    _settledSilent += item.Endpoint == Silent ? 1 : 0;
-                    joiner!.OnSettled(item.Endpoint == Open
-                        ? new EngineEvent(EngineEventKind.JoinSettled) { Token = item.Token, Endpoint = Open, Status = JoinStatus.Accepted, Subject = TestNodes.Instance('d') }
-                        : item);
-                }
-            },
+                _settledSilent += item.Endpoint == Silent ? 1 : 0;
+                joins.OnSettled(item.Endpoint == Open
+                    ? new EngineEvent(EngineEventKind.JoinSettled) { Token = item.Token, Endpoint = Open, Status = JoinStatus.Accepted, Subject = TestNodes.Instance('d') }
+                    : item);
+            }
         };
-        _pump = new Pump(_transport, TestNodes.Options('a'), owner, TimeProvider.System);
-        _joiner = joiner = new Joiner(_pump, new SeedResolver(LookUpAsync), () => Self, _clock);
+        _joiner = new Joiner(_pump, joins, new SeedResolver(LookUpAsync), () => Self, _clock);
         _transport.Sent = to =>
         {
             if (to != Silent)

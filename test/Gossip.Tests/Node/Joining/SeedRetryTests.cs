@@ -28,7 +28,7 @@ public sealed class SeedRetryTests : IAsyncDisposable
     private readonly Pump _pump;
     private readonly SeedRetry _keeper;
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-    private readonly ViewFeed _views = new(View());
+    private readonly Feed<ClusterView> _views = new(View());
     private readonly Dictionary<NodeEndpoint, NodeEndpoint> _doors = []; // the endpoints at which a join succeeds, with the nodes there
     private Task _running = Task.CompletedTask;
     private Action _wake = () => { };
@@ -36,10 +36,10 @@ public sealed class SeedRetryTests : IAsyncDisposable
 
     public SeedRetryTests()
     {
-        Joiner? joiner = null;
-        var owner = new ScriptedOwner { Event = item => Settle(joiner!, item) };
-        _pump = new Pump(_transport, TestNodes.Options('a'), owner, TimeProvider.System);
-        joiner = new Joiner(_pump, new SeedResolver(PairAsync), () => Self, TimeProvider.System);
+        var joins = new PendingJoins();
+        _pump = new Pump(_transport, TestNodes.Options('a'), TimeProvider.System);
+        _pump.EventRaised += item => Settle(joins, item);
+        var joiner = new Joiner(_pump, joins, new SeedResolver(PairAsync), () => Self, TimeProvider.System);
         _keeper = new SeedRetry(joiner, _views, new SeedSources([SeedProvider.From(_ => new([.. _provided]))], TimeProvider.System, NullLogger.Instance), _clock, _log, SeedRetry.MemberMaxDelay);
         _transport.Sent = to => _pump.OnFrameUndeliverable(to, [], new IOException()); // no node is there, so each join ends at once
         _pump.Start();
@@ -210,11 +210,11 @@ public sealed class SeedRetryTests : IAsyncDisposable
     private static Task<IPAddress[]> PairAsync(string host, CancellationToken cancellationToken) =>
         Task.FromResult<IPAddress[]>(host == "pair" ? [Self.ToIPAddress(), Other.ToIPAddress()] : [Self.ToIPAddress(), Other.ToIPAddress(), Third.ToIPAddress()]);
 
-    private void Settle(Joiner joiner, in EngineEvent item)
+    private void Settle(PendingJoins joins, in EngineEvent item)
     {
         if (item.Kind == EngineEventKind.JoinSettled)
         {
-            joiner.OnSettled(_doors.TryGetValue(item.Endpoint, out var behind)
+            joins.OnSettled(_doors.TryGetValue(item.Endpoint, out var behind)
                 ? new EngineEvent(EngineEventKind.JoinSettled) { Token = item.Token, Endpoint = item.Endpoint, Status = JoinStatus.Accepted, Subject = TestNodes.Instance(TestNodes.Name(behind)) }
                 : item);
         }

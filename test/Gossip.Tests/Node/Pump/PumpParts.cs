@@ -83,27 +83,3 @@ internal sealed class KeptConnection(long id) : ITransportConnection
 
     public void Close(Exception? error) => Closed = error;
 }
-
-/// <summary>An owner with callbacks that a test sets.</summary>
-internal sealed class ScriptedOwner : IPumpOwner
-{
-    public Action<EngineEvent> Event { get; set; } = _ => { };
-
-    public Action<GossipEngine> ViewChanged { get; set; } = _ => { };
-
-    public TaskCompletionSource<Exception> Failure { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    public void OnDataPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
-    {
-    }
-
-    public void OnDataUndeliverable(in NodeEndpoint to, ReadOnlySpan<byte> packet)
-    {
-    }
-
-    public void OnEngineEvent(in EngineEvent engineEvent) => Event(engineEvent);
-
-    public void OnViewChanged(GossipEngine engine) => ViewChanged(engine);
-
-    public void OnPumpFailed(Exception error) => Failure.SetResult(error);
-}

@@ -16,7 +16,7 @@ public sealed class PumpTests
     public async Task Oversized_control_frame_closes_its_connection()
     {
         var options = TestNodes.Options('a') with { BroadcastWindow = TimeSpan.Zero };
-        await using var pump = new Pump(new KeptTransport(), options, new ScriptedOwner(), TimeProvider.System);
+        await using var pump = new Pump(new KeptTransport(), options, TimeProvider.System);
         var largest = PacketComposer.MaxFrameSize(options);
         var (well, bad) = (new KeptConnection(1), new KeptConnection(2));
 
@@ -33,7 +33,7 @@ public sealed class PumpTests
     {
         const int Slots = 4;
         var options = TestNodes.Options('a');
-        await using var pump = new Pump(new KeptTransport(), options, new ScriptedOwner(), TimeProvider.System);
+        await using var pump = new Pump(new KeptTransport(), options, TimeProvider.System);
         var large = Frame(PacketComposer.MaxFrameSize(options) + 1);
         using var connectionEnds = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         for (var i = 0; i < Slots; i++)
@@ -54,7 +54,7 @@ public sealed class PumpTests
     public async Task Connections_close_only_at_the_death_of_their_own_member()
     {
         var transport = new KeptTransport();
-        await using var pump = new Pump(transport, TestNodes.Options('a'), new ScriptedOwner(), TimeProvider.System);
+        await using var pump = new Pump(transport, TestNodes.Options('a'), TimeProvider.System);
         var connection = new KeptConnection(1);
         transport.Connections.Add(connection);
         pump.Start();
@@ -88,7 +88,7 @@ public sealed class PumpTests
     {
         const int attempts = 1000; // many more than frames may wait
         var options = TestNodes.Options('a');
-        await using var pump = new Pump(new KeptTransport(), options, new ScriptedOwner(), TimeProvider.System);
+        await using var pump = new Pump(new KeptTransport(), options, TimeProvider.System);
         var connection = new KeptConnection(1);
         while (pump.DatagramsDropped == 0)
         {
@@ -111,8 +111,10 @@ public sealed class PumpTests
     [Fact]
     public async Task Pending_calls_fail_when_the_pump_fails()
     {
-        var owner = new ScriptedOwner { ViewChanged = _ => throw new NotSupportedException() };
-        await using var pump = new Pump(new KeptTransport(), TestNodes.Options('a'), owner, TimeProvider.System);
+        await using var pump = new Pump(new KeptTransport(), TestNodes.Options('a'), TimeProvider.System);
+        var failure = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
+        pump.ViewChanged += _ => throw new NotSupportedException();
+        pump.Failed += failure.SetResult;
         var cause = pump.CallAsync(
             (engine, now) =>
             {
@@ -123,7 +125,7 @@ public sealed class PumpTests
         var waiting = Enumerable.Range(0, 200).Select(_ => pump.CallAsync((_, _) => true, Cancellation)).ToArray(); // more than are handled at once
         pump.Start();
 
-        Assert.IsType<NotSupportedException>(await owner.Failure.Task.InTime());
+        Assert.IsType<NotSupportedException>(await failure.Task.InTime());
         foreach (var call in waiting.Prepend(cause))
         {
             await Assert.ThrowsAsync<GossipStateException>(() => call.InTime());

@@ -59,10 +59,10 @@ public sealed class DurableVotersTests
         var voter = await StartAsync(nodes, 0, TableFounding.Single);
         var second = await StartAsync(nodes, 1, TableFounding.Never);
         await WriteAsync(voter);
-        await Awaiting.UntilAsync(() => second.Runtime.Coordination!.Host is not null);
+        await Awaiting.UntilAsync(() => second.Coordination.Host is not null);
         await WriteAsync(voter);
-        await AwaitCopyAsync(voter.Runtime.Table!.Agreement, second.Runtime.Table!.Agreement);
-        await AwaitCopyAsync(voter.Runtime.Coordination!.Host!.Agreement, second.Runtime.Coordination!.Host!.Agreement);
+        await AwaitCopyAsync(voter.TableOrNull!.Agreement, second.TableOrNull!.Agreement);
+        await AwaitCopyAsync(voter.Coordination.Host!.Agreement, second.Coordination.Host!.Agreement);
         await nodes.KillAsync(voter);
         await nodes.KillAsync(second);
 
@@ -80,8 +80,8 @@ public sealed class DurableVotersTests
     /// <summary>Waits until the second node has the voter's value, and its disk has finished the write.</summary>
     private static Task AwaitCopyAsync(AgreementHost voter, AgreementHost second) => Awaiting.UntilAsync(async () =>
     {
-        var latest = await voter.InvokeAsync(static (engine, _) => engine.Acceptor.Value!.Position, Token);
-        return (await voter.SurveyAsync(recover: false, Token)).Copies.Any(copy => copy.From == second.Setup.Acceptor && copy.Position == latest);
+        var latest = await voter.Pump.InvokeAsync(static (engine, _) => engine.Acceptor.Value!.Position, Token);
+        return (await voter.Succession.SurveyAsync(recover: false, Token)).Copies.Any(copy => copy.From == second.Setup.Acceptor && copy.Position == latest);
     });
 
     /// <summary>Adds a row to the table and counts it in the store. Returns the count.</summary>

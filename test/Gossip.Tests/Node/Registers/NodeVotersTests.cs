@@ -113,7 +113,7 @@ public sealed class NodeVotersTests
     {
         await using var cluster = await GossipTestCluster.StartAsync("a", "b");
         var (voter, other) = (await cluster["a"].GetTableStatusAsync(Token)).IsVoter ? ("a", "b") : ("b", "a");
-        var table = cluster[other].Runtime.Table!;
+        var table = cluster[other].TableOrNull!;
         var origin = RegisterOrigin.Create(Guid.NewGuid(), [table.Agreement.Setup.Acceptor]);
         await cluster.RunAsync(table.Client.GetOrAddHiddenRowAsync(CoordinationRow.Write(origin), Token), Token);
         var held = await cluster.RunAsync(cluster[other].Locks.AcquireAsync("job", cancellationToken: Token), Token);
@@ -133,7 +133,7 @@ public sealed class NodeVotersTests
         var second = cluster[(await cluster["a"].GetTableStatusAsync(Token)).IsVoter ? "b" : "a"];
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(second)).Status);
 
-        await FailStoreAsync(second.Runtime.Table!.Agreement);
+        await FailStoreAsync(second.TableOrNull!.Agreement);
 
         var health = await CheckAsync(second);
         Assert.Equal((HealthStatus.Degraded, "This node cannot keep the second copy of the table: the disk is full."), (health.Status, health.Description));
@@ -146,7 +146,7 @@ public sealed class NodeVotersTests
         cluster.Cut("c");
         await cluster.AdvanceAsync(Outage, Token);
 
-        await FailStoreAsync(cluster["a"].Runtime.Coordination!.Host!.Agreement);
+        await FailStoreAsync(cluster["a"].Coordination.Host!.Agreement);
 
         Assert.Equal(HealthStatus.Unhealthy, (await CheckAsync(cluster["a"])).Status);
     }
@@ -167,8 +167,8 @@ public sealed class NodeVotersTests
 
     private static Task AwaitVotersAsync(GossipTestCluster cluster, string observer, params string[] voters)
     {
-        var (runtime, expected) = (cluster[observer].Runtime, voters.Select(cluster.IdOf).Order().ToList());
-        return cluster.UntilAsync(() => Has(runtime.Table!.Agreement.Voters) && Has(runtime.Coordination!.Host?.Agreement.Voters), TimeSpan.FromSeconds(30), Token);
+        var (node, expected) = (cluster[observer], voters.Select(cluster.IdOf).Order().ToList());
+        return cluster.UntilAsync(() => Has(node.TableOrNull!.Agreement.Voters) && Has(node.Coordination.Host?.Agreement.Voters), TimeSpan.FromSeconds(30), Token);
 
         bool Has(Configuration? actual) => actual?.Acceptors.Select(static voter => voter.Node).SequenceEqual(expected) == true;
     }
@@ -181,7 +181,7 @@ public sealed class NodeVotersTests
         await cluster.RunAsync(node.Store.IncrementAsync("writes", 1, cancellationToken: Token), Token);
     }
 
-    private static Task<bool> FailStoreAsync(AgreementHost register) => register.InvokeAsync(
+    private static Task<bool> FailStoreAsync(AgreementHost register) => register.Pump.InvokeAsync(
         static (engine, now) =>
         {
             engine.OnStoreFailed(now, "the disk is full");

@@ -13,10 +13,10 @@ public sealed class NoticePublisherTests
     public async Task Notice_that_does_not_fit_is_published_when_there_is_space()
     {
         var clock = new TestClock();
-        var facts = new NarrowFacts();
+        var facts = new NarrowFacts { TimeProvider = clock };
         var refusals = 0;
         using var stop = new CancellationTokenSource();
-        var publisher = new NoticePublisher(new RegisterFacts("notice", "height"), facts, _ => refusals++, clock, stop.Token);
+        var publisher = new NoticePublisher(new RegisterFacts("notice", "height"), facts, _ => refusals++, stop.Token);
         publisher.SetNotice(new AgreementNotice { Store = Guid.AllBitsSet }, height: -1);
         await Awaiting.UntilAsync(() => AfterAWhile() && facts.Refused > 2);
         Assert.Equal(1, refusals); // it is reported once
@@ -32,7 +32,7 @@ public sealed class NoticePublisherTests
         }
     }
 
-    private sealed class NarrowFacts : ISystemFacts
+    private sealed class NarrowFacts : StubContext
     {
         public bool HasRoom { get; set; }
 
@@ -40,11 +40,7 @@ public sealed class NoticePublisherTests
 
         public int Told { get; private set; }
 
-        public ClusterView View => throw new NotSupportedException();
-
-        public Task ChangeAfter(ClusterView seen) => throw new NotSupportedException();
-
-        public Task SetAsync(string key, MetadataValue? value, CancellationToken cancellationToken)
+        public override Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken)
         {
             if (!HasRoom)
             {

@@ -140,7 +140,7 @@ public sealed class TableBadInputTests : IDisposable
         }))
         {
             await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Acceptors is [{ State: TableAcceptorState.Lost }]);
-            node.Runtime.Table!.Client.Timeout = ShortTimeout;
+            node.TableOrNull!.Client.Timeout = ShortTimeout;
             Assert.Contains("another copy of this node's data directory", (await Assert.ThrowsAsync<TableUnavailableException>(() => node.Table.ReadAllAsync(Token))).Message, StringComparison.Ordinal);
         }
 
@@ -192,13 +192,13 @@ public sealed class TableBadInputTests : IDisposable
             }
 
             await lost;
-            node.Runtime.Table!.Client.Timeout = ShortTimeout;
+            node.TableOrNull!.Client.Timeout = ShortTimeout;
             var told = (await Assert.ThrowsAsync<TableUnavailableException>(() => InsertAsync(node, "too much", new byte[1]))).Message;
             Assert.Contains(link, told, StringComparison.Ordinal);
             Assert.DoesNotContain(nameof(GossipNode.TableRecovery), told, StringComparison.Ordinal);
             Assert.False(write.IsCompleted);
 
-            node.Runtime.Table.Client.Timeout = TimeSpan.FromMinutes(1);
+            node.TableOrNull!.Client.Timeout = TimeSpan.FromMinutes(1);
             File.Delete(link);
             await write;
             await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).HasQuorum);
@@ -222,11 +222,11 @@ public sealed class TableBadInputTests : IDisposable
         Directory.Move(_directory, _directory + "-moved");
         try
         {
-            node.Runtime.Table!.Client.Timeout = ShortTimeout;
+            node.TableOrNull!.Client.Timeout = ShortTimeout;
             await Awaiting.UntilAsync(async () =>
             {
                 await Assert.ThrowsAsync<TableUnavailableException>(() => InsertAsync(node, "next", new byte[1]));
-                return node.Runtime.FatalError is not null; // on a busy machine, a call can time out before it reaches the disk
+                return node.FatalError is not null; // on a busy machine, a call can time out before it reaches the disk
             });
             var health = await liveness.CheckHealthAsync(new HealthCheckContext(), Token);
             Assert.Equal(HealthStatus.Unhealthy, health.Status);

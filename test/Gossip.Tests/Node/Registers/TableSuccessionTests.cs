@@ -119,9 +119,9 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         await _cluster.KillAsync(voters[1]);
         await UntilAsync(async () => !(await voters[2].GetTableStatusAsync(Token)).HasQuorum);
 
-        reader.Runtime.Table!.Client.Timeout = Timeout;
+        reader.TableOrNull!.Client.Timeout = Timeout;
         var refused = await Assert.ThrowsAsync<TableUnavailableException>(() => WriteAsync(reader, "refused"));
-        reader.Runtime.Table.Client.Timeout = Patience;
+        reader.TableOrNull!.Client.Timeout = Patience;
         Assert.Contains("GossipNode.TableRecovery", refused.Message, StringComparison.Ordinal);
         var stores = await voters[2].TableRecovery.SurveyAsync(Token);
         Assert.Equal(new[] { voters[2].Id, reader.Id }.Order(), stores.Select(store => store.Node).Order());
@@ -149,7 +149,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         reader = await ReaderAsync(isDurable: true);
         var stranger = await FounderAsync(1, isDurable: true);
         await UntilAsync(async () => await SupersessionAsync(stranger) is not null);
-        stranger.Runtime.Table!.Client.Timeout = Timeout;
+        stranger.TableOrNull!.Client.Timeout = Timeout;
         var superseded = await Assert.ThrowsAsync<TableSupersededException>(() => stranger.Table.ReadAllAsync(Token));
         Assert.Contains("remove its data directory", superseded.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<TableSupersededException>(() => WriteAsync(stranger, "stranger"));
@@ -228,9 +228,9 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
     private static async Task<string[]> KeysAsync(GossipNode node) => [.. (await node.Table.ReadAllAsync(Token)).Rows.Select(row => row.Key).Order(StringComparer.Ordinal)];
 
-    private static Task<Lineage> LineageAsync(GossipNode node) => node.Runtime.Table!.Agreement.InvokeAsync(static (engine, _) => engine.Lineage, Token);
+    private static Task<Lineage> LineageAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.Lineage, Token);
 
-    private static Task<string?> SupersessionAsync(GossipNode node) => node.Runtime.Table!.Agreement.InvokeAsync(static (engine, _) => engine.DescribeSupersedingRegister(), Token);
+    private static Task<string?> SupersessionAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.DescribeSupersedingRegister(), Token);
 
     private static Task UntilAsync(Func<Task<bool>> condition) => Awaiting.UntilAsync(condition);
 }

@@ -1,0 +1,50 @@
+namespace Gossip;
+
+/// <content>Questions and requests that operators send to members.</content>
+public sealed partial class GossipNode
+{
+    /// <summary>
+    /// Declares for the whole cluster that a dead member will not come back. Other members stop contacting it and omit it from their views. If the member
+    /// is in fact still running, it rejoins with its next message.
+    /// </summary>
+    /// <param name="id">The member.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>True if the member was known and was either dead or had left.</returns>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    public Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken = default) =>
+        _context.GetRunningRuntime(nameof(ForgetAsync)).Pump.CallAsync((engine, now) => engine.Forget(now, id), cancellationToken);
+
+    /// <summary>
+    /// Explains why a member has its state in this node's view. A client does not probe members itself, so it asks a member for the explanation.
+    /// </summary>
+    /// <param name="id">The member.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The explanation, or null when the member is unknown.</returns>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    public Task<Explanation?> ExplainAsync(NodeId id, CancellationToken cancellationToken = default) => _explanations.ExplainAsync(id, cancellationToken);
+
+    /// <summary>Gets the current activity of a member or of this node: its messages, handlers, health score and latest probe.</summary>
+    /// <param name="id">The member.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <returns>The activity. Null if the member did not answer within 2 seconds, or runs a library version that does not support this request.</returns>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    public Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken = default) =>
+        _activities.GetActivityAsync(id, cancellationToken);
+
+    /// <summary>Atomically changes the tags and metadata of any member that allows it (see <see cref="GossipOptions.AllowUpdates"/>).</summary>
+    /// <param name="member">The member to change. This node can always change itself.</param>
+    /// <param name="change">A delegate that specifies the changes.</param>
+    /// <param name="cancellationToken">Cancels the wait. The member may still make the change.</param>
+    /// <returns>A task that completes when the member has made the change. Other nodes receive it soon after.</returns>
+    /// <exception cref="RequestException">
+    /// The member does not allow updates or did not answer, or the change would exceed one of the member's limits.
+    /// </exception>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    public async Task UpdateAsync(NodeId member, Action<NodeUpdate> change, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var update = new NodeUpdate();
+        change(update);
+        await _updates.UpdateAsync(member, update, cancellationToken).ConfigureAwait(false);
+    }
+}

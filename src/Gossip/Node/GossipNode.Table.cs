@@ -1,0 +1,74 @@
+using Gossip.Registers;
+using Gossip.Tables;
+
+namespace Gossip;
+
+/// <content>The replicated table and its voters.</content>
+public sealed partial class GossipNode
+{
+    /// <summary>Gets the cluster's replicated table. See <see cref="GossipOptions.Table"/>.</summary>
+    /// <exception cref="GossipStateException">The node was not started.</exception>
+    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    public ITableClient Table => GetTable().Client;
+
+    /// <summary>
+    /// Gets the status of the table and its voters as this node knows it, without contacting other nodes. <see cref="TableStatus.Coordination"/> holds the
+    /// corresponding status for <see cref="Locks"/> and <see cref="Store"/>.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The current status.</returns>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    public async Task<TableStatus> GetTableStatusAsync(CancellationToken cancellationToken = default)
+    {
+        _context.GetRunningRuntime(nameof(GetTableStatusAsync));
+        var status = await GetTable().Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        return status with { Coordination = await GetCoordinationStatusAsync(cancellationToken).ConfigureAwait(false) };
+    }
+
+    /// <summary>
+    /// Removes a failed node from the voters of the table and of the lock store. Without this call, a failed voter keeps its seat until it returns or another
+    /// node can replace it.
+    /// </summary>
+    /// <remarks>
+    /// If no node can replace the voter, five voters become three, and three become one. The call needs a majority of the current voters, and loses no data. A
+    /// removed node that returns may become a voter again.
+    /// </remarks>
+    /// <param name="node">The node; see <see cref="TableStatus.Acceptors"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The node may still be removed in the next few seconds.</param>
+    /// <returns>True if the node was removed, and false if it was not a voter.</returns>
+    /// <exception cref="TableUnavailableException">The table has no majority, or its voters did not change in time.</exception>
+    /// <exception cref="CoordinationUnavailableException">The lock store has no majority, or its voters did not change in time.</exception>
+    /// <exception cref="GossipStateException">This node is not running.</exception>
+    /// <exception cref="InvalidOperationException">The voter is serving, or this node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    public async Task<bool> RemoveVoterAsync(NodeId node, CancellationToken cancellationToken = default)
+    {
+        _context.GetRunningRuntime(nameof(RemoveVoterAsync));
+        var (table, timeout) = (GetTable().Agreement, _options.Table!.OperationTimeout);
+        await table.ReadAsync(timeout, cancellationToken).ConfigureAwait(false); // first, so that an error names the table if that has no majority
+        AgreementHost[] registers = await CoordinationOrNull!.FindHostAsync(cancellationToken).ConfigureAwait(false) is { } locks
+            ? [table, locks.Agreement]
+            : [table];
+        return await VoterRemoval.RunAsync(node, registers, timeout, Time, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Gets the methods that recover the table after it has lost a majority of its voters, and that detect such a recovery.</summary>
+    /// <exception cref="GossipStateException">The node was not started.</exception>
+    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    public TableRecovery TableRecovery => new(GetTable().Agreement);
+
+    /// <summary>The table, or null if the node has none or has not started.</summary>
+    internal NodeTable? TableOrNull { get; private set; }
+
+    /// <summary>The error that stopped the node, or its voting on the table or lock store. Only a process restart fixes it. Null if there is none.</summary>
+    internal Exception? FatalError => RuntimeOrNull?.PumpFailure ?? TableOrNull?.Agreement.Failure ?? CoordinationOrNull?.Host?.Agreement.Failure;
+
+    /// <summary>The error that keeps the node from writing to its data directory at present, or null.</summary>
+    internal Exception? StoreError => TableOrNull?.Agreement.StoreError ?? CoordinationOrNull?.Host?.Agreement.StoreError;
+
+    private static InvalidOperationException CreateNoTableException() =>
+        new("This node has no table. Set GossipOptions.Table, for example to a new TableOptions, before it starts.");
+
+    private NodeTable GetTable() =>
+        TableOrNull ?? throw (RuntimeOrNull is null ? new GossipStateException("This operation", State) : CreateNoTableException());
+}

@@ -1,0 +1,145 @@
+using System.Globalization;
+using Gossip.Agreement;
+using Gossip.Discovery;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+using Gossip.Security;
+using Gossip.Tables;
+using Gossip.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Node;
+
+/// <summary>Translates a node's options for the rooms below, none of which knows <see cref="GossipOptions"/>.</summary>
+internal static class NodeSetup
+{
+    /// <summary>Whether no seeds are configured. The node may then try the default ports on this machine, most of which normally do not answer.</summary>
+    public static bool GuessesSeeds(this GossipOptions options) => options.Seeds.Count == 0 && !options.HasSeedProviders;
+
+    public static NodeRuntime CreateRuntime(GossipOptions options, NodeId? storedId, AddressPlan plan, GossipKeys keys, SeededRandom random, NodeContext node)
+    {
+        var (time, logger) = (node.TimeProvider, node.Logger);
+        var identity = new NodeIdentity(
+            storedId ?? NewId(options, plan.Advertised, random),
+            plan.Advertised,
+            PacketHeader.HashCluster(options.ClusterName, options.ServiceId),
+            options.Versions,
+            time.GetUtcNow())
+        {
+            Name = ChooseName(options, plan.Advertised),
+        };
+        plan.Tls?.Self = identity.Instance.Id;
+        var setup = new RuntimeSetup(
+            identity,
+            CreateEngineOptions(options, identity, isSealed: keys.Primary is not null, random.NextUInt64(), logger),
+            random,
+            plan.Transport,
+            plan.Sockets,
+            plan,
+            keys,
+            new SealScope(options.ClusterName, options.ServiceId),
+            SeedLookup.CreateResolver(options.DnsServers, time, random.NextUInt64()),
+            SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger));
+        var runtime = new NodeRuntime(setup, node.Views, time, logger);
+        runtime.Seeds.Add(plan.Seeds, options.GuessesSeeds());
+        RuntimeMetrics.Register(node.Meter, runtime);
+        return runtime;
+    }
+
+    public static RegisterSettings CreateRegisterSettings(GossipOptions options, TableOptions table, RegisterMetrics metrics) => new(
+        StoreOwner.CreateLabel(options),
+        options.Client || table.DataDirectory is null ? null : Path.GetFullPath(table.DataDirectory),
+        OffersVote: table.Votes && !options.Client,
+        table.Zone,
+        ProtocolTiming.For(options.Profile),
+        metrics);
+
+    public static BootstrapPlan CreateBootstrapPlan(GossipOptions options, TableOptions table, in NodeEndpoint advertised) => options.Client
+        ? BootstrapPlan.Never
+        : TableBootstrap.CreatePlan(
+            table,
+            [.. options.Seeds],
+            options.HasSeedProviders,
+            advertised,
+            usesDevelopmentDefaults: !options.WebOnly && options.BindAddress is null && options.GuessesSeeds());
+
+    public static List<FactChange> GetInitialFacts(GossipOptions options, string? name)
+    {
+        List<FactChange> facts = name is null ? [] : [new FactChange(FactKind.System, ViewBuilder.NameKey, name)];
+        if (options.ApplicationVersion.Length > 0)
+        {
+            facts.Add(new FactChange(FactKind.System, ViewBuilder.ApplicationVersionKey, options.ApplicationVersion));
+        }
+
+        facts.AddRange(options.Tags.Select(tag => new FactChange(FactKind.Tag, tag, true)));
+        facts.AddRange(options.Metadata.Select(pair => new FactChange(FactKind.Metadata, pair.Key, pair.Value)));
+        return facts;
+    }
+
+    private static NodeId NewId(GossipOptions options, in NodeEndpoint advertised, SeededRandom random) => options switch
+    {
+        { NodeId: { } given } => NodeId.TryParse(given, null, out var id) ? id : NodeId.Derive(options.ClusterName, given),
+        { Client: true } => NewRandomId(random), // clients have no address that could identify them
+
+        // Another node may later get this address, and must not get the same id.
+        { Table.DataDirectory: not null } when AddressMayChange(options) => NewRandomId(random),
+
+        // Adding or removing a URL must not change the id.
+        _ => NodeId.Derive(options.ClusterName, (advertised.HasSocket ? advertised.SocketPart : advertised).ToString()),
+    };
+
+    private static string? ChooseName(GossipOptions options, in NodeEndpoint advertised) => options switch
+    {
+        { NodeId: { } given } when !NodeId.TryParse(given, null, out _) => UntrustedText.Clean(given),
+
+        // A client has no port. A network in memory has no machines, and its runs must be the same on every machine.
+        { Client: true } or { Network: not null } => null,
+        _ => string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}:{(advertised.HasSocket ? advertised.Port : advertised.Web!.Uri.Port)}"),
+    };
+
+    private static NodeId NewRandomId(SeededRandom random) => new(new UInt128(random.NextUInt64(), random.NextUInt64()));
+
+    /// <summary>Whether the seeds come from DNS names or providers. This suggests that node addresses change, as they do in containers.</summary>
+    private static bool AddressMayChange(GossipOptions options) =>
+        options.HasSeedProviders || options.Seeds.Any(static seed => GossipAddress.Parse(seed) is { IsService: true } or { Ip: null, Web: null });
+
+    private static EngineOptions CreateEngineOptions(GossipOptions options, NodeIdentity identity, bool isSealed, ulong randomSeed, ILogger logger) => new()
+    {
+        Self = identity.Instance,
+        Endpoint = identity.Endpoint,
+        ClusterHash = identity.ClusterHash,
+        Timing = ProtocolTiming.For(options.Profile).WithSilenceTimeout(options.SilenceTimeout),
+        RandomSeed = randomSeed,
+        Traits = options switch
+        {
+            { Client: true } => MemberTraits.Client | MemberTraits.StreamOnly,
+            { HasDatagrams: false } or { WebOnly: true } => MemberTraits.StreamOnly,
+            _ => MemberTraits.None,
+        },
+        Versions = identity.Versions,
+        Features = NodeFeatures.All,
+        ApplicationVersion = options.ApplicationVersion,
+        AcceptsApplicationVersion = options.AcceptApplicationVersion is { } accepts ? version => Accepts(accepts, version, logger) : null,
+        MaxDatagramSize = options.MaxDatagramSize - (isSealed ? SealFormat.Overhead : 0),
+        MaxMembers = options.MaxMembers,
+        FactLimits = new FactLimits { MaxBytes = options.MaxMetadataBytes },
+        BroadcastWindow = options.Messaging.BroadcastWindow,
+        MaxBroadcastBytes = options.Messaging.BroadcastBytes,
+    };
+
+    /// <summary>Calls the user's predicate. If it throws, the joining node is refused, and this node keeps running.</summary>
+    private static bool Accepts(Predicate<string> accepts, string version, ILogger logger)
+    {
+        try
+        {
+            return accepts(version);
+        }
+        catch (Exception e)
+        {
+            GossipLog.VersionCheckFailed(logger, UntrustedText.Clean(version), e);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using Gossip.Runtime;
+
+namespace Gossip.Operations;
+
+/// <summary>Asks members for their current activity, and answers their requests.</summary>
+internal sealed class Activities
+{
+    /// <summary>The reserved message type number for an activity request.</summary>
+    private const int ActivityMessageType = 33;
+
+    private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly NodeContext _node;
+    private readonly GossipMessaging _messages;
+
+    public Activities(NodeContext node, GossipMessaging messages)
+    {
+        (_node, _messages) = (node, messages);
+        messages.AddHandler(ActivityMessageType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(Capture().Encode())));
+    }
+
+    public async Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken)
+    {
+        if (_node.GetRunningRuntime(nameof(GetActivityAsync)).Identity.Instance.Id == id)
+        {
+            return Capture();
+        }
+
+        var (_, answer) = await _messages.SendLibraryRequestAsync(id, ActivityMessageType, MessagePayload.Empty, ActivityTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        return answer.Outcome == SendOutcome.Handled ? NodeActivity.Read(answer.Reply.Encoded.Span) : null;
+    }
+
+    private NodeActivity Capture()
+    {
+        var (runtime, counters) = (_node.Runtime, _messages.Counters);
+        return new NodeActivity
+        {
+            MessagesSent = counters.Sent,
+            MessagesReceived = counters.Received,
+            HandlerErrors = counters.HandlerErrors,
+            MessagesWaiting = _messages.WaitingMessages,
+            HandlersRunning = _messages.RunningHandlers,
+            HealthScore = runtime.Pump.HealthScore,
+            Probed = runtime.Probes.Probed,
+            RoundTrip = runtime.Probes.RoundTrip,
+            Time = _node.TimeProvider.GetUtcNow(),
+        };
+    }
+}

@@ -1,0 +1,151 @@
+using Gossip.Agreement;
+using Gossip.Wire;
+
+namespace Gossip.Registers;
+
+/// <summary>
+/// Carries messages between a register's engine and the other nodes. Messages to this node are queued as if they had been received, and a vote leaves only
+/// after its record is on the disk.
+/// </summary>
+internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, AgreementLinks links, StoreWriter writer, IRegisterExtension? extension)
+{
+    private readonly HashSet<NodeId> _nodesToFlush = [];
+
+    public void OnPacket(NodeId from, ReadOnlySpan<byte> packet)
+    {
+        if (links.Read(packet, from) is { } message)
+        {
+            pump.TryPost((engine, now) => Handle(engine, now, from, message), packet.Length);
+        }
+    }
+
+    /// <summary>Sends an event to a node, which may be this one. Delivery is not guaranteed.</summary>
+    public void SendEvent(NodeInstance to, ReadOnlyMemory<byte> body)
+    {
+        if (to == self)
+        {
+            pump.Post((_, _) => extension!.OnEvent(body.Span), runInline: true);
+        }
+        else
+        {
+            links.Send(to, MessageKind.Event, body.ToArray());
+            links.Flush(to.Id);
+        }
+    }
+
+    /// <summary>Sends the messages in the outbox. Called on the pump.</summary>
+    public void Send(AgreementOutbox outbox)
+    {
+        foreach (var (to, request) in outbox.Requests)
+        {
+            if (to == self.Id)
+            {
+                pump.Post((engine, now) => Handle(engine, now, to, new AgreementMessage(self.Generation, request)));
+            }
+            else
+            {
+                links.Send(to, request);
+                _nodesToFlush.Add(to);
+            }
+        }
+
+        foreach (var reply in outbox.Replies)
+        {
+            writer.Append(reply.Record, reply.Checkpoint, () => Deliver(reply));
+        }
+
+        foreach (var (to, proposal) in outbox.Proposals)
+        {
+            if (to == self.Id)
+            {
+                pump.Post((engine, now) => engine.OnProposal(now, proposal));
+            }
+            else if (links.Send(to, proposal))
+            {
+                _nodesToFlush.Add(to);
+            }
+            else
+            {
+                pump.Post((engine, now) => engine.OnUnreachable(now, to));
+            }
+        }
+
+        foreach (var answer in outbox.Answers)
+        {
+            if (answer.Id.Session == self)
+            {
+                pump.Post((engine, now) => engine.OnAnswer(now, self.Id, answer));
+            }
+            else
+            {
+                links.Send(answer);
+                _nodesToFlush.Add(answer.Id.Session.Id);
+            }
+        }
+
+        foreach (var (to, message) in outbox.Turns)
+        {
+            if (to == self.Id)
+            {
+                pump.Post((engine, now) => engine.OnTurn(now, to, message));
+            }
+            else
+            {
+                links.Send(to, message);
+                _nodesToFlush.Add(to);
+            }
+        }
+
+        foreach (var node in _nodesToFlush)
+        {
+            links.Flush(node);
+        }
+
+        _nodesToFlush.Clear();
+    }
+
+    private void Handle(AgreementEngine engine, long now, NodeId from, AgreementMessage message)
+    {
+        switch (message)
+        {
+            case { Body: AcceptorRequest request } when !writer.IsFull:
+                engine.OnRequest(now, new NodeInstance(from, message.Generation), request);
+                break;
+            case { Body: AcceptorReply reply }:
+                engine.OnReply(now, from, reply);
+                break;
+            case { Body: Proposal proposal } when extension?.AcceptsChange(proposal.Change.Body.Span) != false:
+                engine.OnProposal(now, proposal);
+                break;
+            case { Body: ProposalAnswer answer }:
+                engine.OnAnswer(now, from, answer);
+                break;
+            case { Body: TurnMessage turn }:
+                engine.OnTurn(now, from, turn);
+                break;
+            case { Body: RegisterEvent registerEvent } when engine.Configuration?.HasVoterOn(from) == true
+                || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
+                // The sender need not be a known voter. The coordinator may be leaving, or this node may not know yet that the sender is a voter.
+                extension?.OnEvent(registerEvent.Body.Span);
+                break;
+        }
+    }
+
+    private void Deliver(GatedReply gated)
+    {
+        if (gated.Reply is not { } reply)
+        {
+            return;
+        }
+
+        if (gated.To == self)
+        {
+            pump.Post((engine, now) => engine.OnReply(now, self.Id, reply), runInline: true);
+        }
+        else
+        {
+            links.Send(gated.To, reply);
+            links.Flush(gated.To.Id);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using Gossip.Agreement;
+
+namespace Gossip.Registers;
+
+/// <summary>Passes reads, changes and turns to a register's engine, and completes each one when the engine's output has its ticket.</summary>
+internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementPump pump)
+{
+    private readonly Dictionary<long, PendingCall> _calls = [];
+    private readonly Dictionary<long, Action<ClientResult>> _changeCallbacks = [];
+    private readonly Dictionary<long, TurnHandle> _turns = [];
+    private long _lastTicket;
+
+    /// <summary>Makes a call that <paramref name="begin"/> passes to the engine with the time and a ticket. Throws unless the call is done.</summary>
+    public async ValueTask<ClientResult> CallAsync(
+        bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var call = new PendingCall(isChange);
+        pump.Post(
+            (engine, now) =>
+            {
+                _calls.Add(++_lastTicket, call);
+                call.Begin();
+                begin(engine, now, _lastTicket);
+            },
+            runInline: true);
+        var result = await call.WaitAsync(pump.Ended, cancellationToken).ConfigureAwait(false);
+        return result.Status switch
+        {
+            ClientStatus.Done => result,
+            ClientStatus.Stopped => throw pump.CreateStoppedException(),
+            ClientStatus.Abandoned => throw role.CreateUnavailableException(
+                "The node stopped before the result of the change arrived. The change may still happen. To find out, read on another node.", true),
+            ClientStatus.Forgotten => throw role.CreateUnavailableException(
+                $"The change was delayed for minutes, for example because this machine was suspended, and the {role.Name} has forgotten the results of that "
+                    + "time. The change was not repeated, but it may have happened earlier. Read again to find out.",
+                true),
+            _ when call.SupersedingTableDescription is { } supersession => throw role.CreateSupersededException(supersession),
+            _ => throw role.CreateUnavailableException(
+                $"The {role.Name} was not available within {timeout}. {call.Diagnosis}"
+                    + (result.Status == ClientStatus.Unknown ? " The change may still happen. Read again to find out." : ""),
+                result.Status == ClientStatus.Unknown),
+        };
+    }
+
+    /// <summary>Requests a change to the register. Must be called on the pump, which later calls <paramref name="onResult"/> with the result.</summary>
+    public void RequestChange(ReadOnlyMemory<byte> body, long deadline, bool isUrgent, Action<ClientResult> onResult)
+    {
+        _changeCallbacks.Add(++_lastTicket, onResult);
+        engine.Change(pump.Now, _lastTicket, body, deadline, isUrgent);
+    }
+
+    /// <summary>Waits for a turn, the period in which one caller can read and then write without conflicts.</summary>
+    public async ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var turn = new TurnHandle(number => pump.Post((engine, _) => engine.EndTurn(number)));
+        pump.Post(
+            (engine, now) =>
+            {
+                _turns.Add(++_lastTicket, turn);
+                engine.TakeTurn(now, _lastTicket, now + timeout.Ticks);
+            },
+            runInline: true);
+        try
+        {
+            await pump.WaitAsync(turn.Granted, cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            await turn.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        return turn;
+    }
+
+    public void Complete(AgreementOutbox outbox)
+    {
+        foreach (var result in outbox.Results)
+        {
+            if (_calls.Remove(result.Ticket, out var call))
+            {
+                var isUnresolved = result.Status is ClientStatus.NotSent or ClientStatus.Unknown;
+                call.Complete(result, isUnresolved ? Diagnose(result) : "", isUnresolved ? engine.DescribeSupersedingRegister() : null);
+            }
+            else if (_changeCallbacks.Remove(result.Ticket, out var onResult))
+            {
+                pump.Post((_, _) => onResult(result));
+            }
+        }
+
+        foreach (var (ticket, number) in outbox.GrantedTurns)
+        {
+            if (_turns.Remove(ticket, out var turn))
+            {
+                turn.Grant(number);
+            }
+        }
+    }
+
+    private string Diagnose(ClientResult result) => result.WasBusy
+        ? "The voters are overloaded. More changes are waiting than they can commit in time, on this node or on all nodes together, "
+            + "or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
+        : engine.DescribeUnavailability(pump.Now);
+}

@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Gossip.Agreement;
+using Gossip.Runtime;
+using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
+
+namespace Gossip.Registers;
+
+/// <summary>The instruments of a node's registers. The tag <c>gossip.register</c> tells the table from the lock store.</summary>
+internal sealed class RegisterMetrics
+{
+    private readonly INodeContext _node;
+    private readonly Histogram<double> _operations;
+    private ImmutableArray<AgreementHost> _hosts = [];
+
+    public RegisterMetrics(INodeContext node)
+    {
+        _node = node;
+        var meter = node.Meter;
+        _operations = meter.Histogram("gossip.table.operation.duration", "s", "Duration of this node's reads and changes of the table or lock store.",
+            [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]);
+        meter.Gauge("gossip.table.voters", "{node}", "Voters by state, as far as this node knows.", () => _hosts.SelectMany(
+            static host => (host.PollStatus()?.Acceptors ?? []).CountBy(static voter => voter.State),
+            static (host, group) => ((long)group.Value, new Tag[] { TagOf(host), new("gossip.state", group.Key.ToString()) })));
+        meter.Gauge("gossip.table.voters.missing", "{node}",
+            "Voters that are not serving, as far as this node knows.", Each(static host => host.PollStatus()?.MissingVoters ?? 0));
+        meter.Gauge("gossip.table.majority", "{majority}", "1 if a majority of the voters is available as far as this node knows, and 0 otherwise.",
+            Each(static host => host.PollStatus()?.HasQuorum == true ? 1 : 0));
+        meter.Gauge("gossip.table.coordinator", "{coordinator}", "1 if this node is the coordinator, which commits all changes, and 0 otherwise.",
+            Each(static host => host.PollStatus()?.IsCoordinator == true ? 1 : 0));
+        meter.Counter("gossip.table.elections", "{change}", "Times that this node became the coordinator.", Each(static host => host.Elections));
+        meter.Counter("gossip.table.commits", "{commit}",
+            "Latest version number of the table or lock store that this node knows. It rises as changes are committed.",
+            Each(static host => host.Known?.State.Height ?? 0));
+        meter.Gauge("gossip.table.size", "By", "Size of the data in the table or lock store. The limit for each is 3 MiB.",
+            Each(static host => host.Known is { } known ? host.Role.SizeOf(known.State) : 0));
+    }
+
+    /// <summary>Whether anything listens for the duration of calls.</summary>
+    public bool IsEnabled => _operations.Enabled;
+
+    public void Add(AgreementHost host) => ImmutableInterlocked.Update(ref _hosts, hosts => hosts.Add(host));
+
+    /// <summary>Measures <see cref="RegisterCalls.CallAsync"/>.</summary>
+    public async ValueTask<ClientResult> MeasureAsync(
+        AgreementHost host, bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var started = _node.TimeProvider.GetTimestamp();
+        var tags = new TagList { _node.Meter.NodeTag, TagOf(host), { "gossip.operation", isChange ? "change" : "read" } };
+        try
+        {
+            return await host.Calls.CallAsync(isChange, begin, timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            tags.Add("error.type", e.GetType().FullName);
+            throw;
+        }
+        finally
+        {
+            _operations.Record(_node.TimeProvider.GetElapsedTime(started).TotalSeconds, tags);
+        }
+    }
+
+    private static Tag TagOf(AgreementHost host) => new("gossip.register", host.Role.MetricLabel);
+
+    private Func<IEnumerable<(long, Tag[])>> Each(Func<AgreementHost, long> read) => () => _hosts.Select(host => (read(host), new[] { TagOf(host) }));
+}

@@ -1,0 +1,64 @@
+using Gossip.Agreement;
+using Gossip.Engine;
+using Gossip.Runtime;
+
+namespace Gossip.Registers;
+
+/// <summary>The options that all registers of a node share. A register is a value replicated by consensus: the table or the lock store.</summary>
+/// <param name="Label">The names of the cluster and the node.</param>
+/// <param name="DataDirectory">The full path of the data directory, or null to keep the votes in memory.</param>
+/// <param name="OffersVote">Whether the node may become a voter.</param>
+/// <param name="Zone">The failure zone of the node.</param>
+/// <param name="Timing">The timing of the membership protocol.</param>
+/// <param name="Metrics">Measures the registers.</param>
+internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory, bool OffersVote, string Zone, ProtocolTiming Timing, RegisterMetrics Metrics)
+{
+    /// <summary>Opens or creates the acceptor store, in which this node keeps its votes and its copy of a register.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="role">The register.</param>
+    /// <param name="path">The store's directory, or null to keep the store in memory.</param>
+    /// <param name="newStoreId">The id to assign if a new store is created.</param>
+    /// <param name="openingId">A random id that records which process opened the store last. See <see cref="StoreIdentity.OpenToken"/>.</param>
+    /// <param name="format">Decodes the stored values.</param>
+    /// <param name="cancellationToken">Cancels the wait for another process that has the files open.</param>
+    public async Task<IAcceptorStore> OpenStoreAsync(
+        INodeContext node, RegisterRole role, string? path, Guid newStoreId, Guid openingId, IRegisterFormat format, CancellationToken cancellationToken)
+    {
+        if (path is null)
+        {
+            return new MemoryStore(newStoreId);
+        }
+
+        var store = await SharingViolation.RetryAsync(
+            () => DirectoryStore.Open(path, node.Self.Id, newStoreId, new ValueFormat(format), label: Label, openToken: openingId),
+            node.TimeProvider,
+            cancellationToken).ConfigureAwait(false);
+        AgreementLog.StoreOpened(node.Logger, role.Name, path);
+        if (!store.IsSafeFromPowerLoss && path == DataDirectory) // warn only once: other stores are inside this directory
+        {
+            AgreementLog.DirectoryNotFlushed(node.Logger, path);
+        }
+
+        return store;
+    }
+
+    /// <summary>Creates the settings that describe this node to a register's consensus engine.</summary>
+    public AgreementSetup CreateSetup(INodeContext node, IAcceptorStore store, IRegisterFormat format, BootstrapPlan bootstrap, ulong randomSeed) => new()
+    {
+        Self = node.Self,
+        Acceptor = new AcceptorId(node.Self.Id, store.Id),
+        Address = node.Endpoint,
+        Cluster = Label.ClusterName + "\0" + Label.ServiceId,
+        Format = format,
+        Bootstrap = bootstrap,
+        IsDurable = store.IsDurable,
+        OffersVote = OffersVote,
+        IsClient = !node.SpreadsFacts,
+        Zone = Zone,
+        OpenCount = store is DirectoryStore durable ? durable.OpenCount : 0,
+        RandomSeed = randomSeed,
+
+        // Wait long enough for the members to contact this node if it has just restarted.
+        BootstrapTiming = new BootstrapTiming { VolatileStartDelay = Timing.ReconnectMin * 2 },
+    };
+}

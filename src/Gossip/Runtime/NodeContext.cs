@@ -1,0 +1,145 @@
+using System.Diagnostics.Metrics;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Transport;
+using Gossip.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Runtime;
+
+/// <summary>The parts of a node that exist from its creation, and the way to the <see cref="NodeRuntime"/>, which exists from its start.</summary>
+internal sealed class NodeContext : INodeContext
+{
+    /// <summary>The delay before a broadcast is retried if the engine's queue is full.</summary>
+    private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(20);
+
+    private volatile NodeRuntime? _runtime;
+    private volatile GossipNodeState _state;
+
+    public NodeContext(ILogger logger, TimeProvider time, IMeterFactory? meterFactory)
+    {
+        var safeLogger = new SafeLogger(logger);
+        Hooks = new HookFeed(Views, safeLogger);
+        (Logger, TimeProvider) = (new HookLogger(safeLogger, Hooks), time);
+        Meter = new NodeMeter(meterFactory?.Create(new MeterOptions(NodeMeter.Name)) ?? new Meter(NodeMeter.Name));
+        Meter.Counter("gossip.hooks.dropped", "{event}", "Events that were dropped because a hook was too slow.", () => Hooks.Dropped);
+    }
+
+    public GossipNodeState State => _state;
+
+    public NodeRuntime? RuntimeOrNull => _runtime;
+
+    public NodeRuntime Runtime => _runtime ?? throw new GossipStateException("This operation", _state);
+
+    public NodeInstance Self => Runtime.Identity.Instance;
+
+    public NodeEndpoint Endpoint => Runtime.Identity.Endpoint;
+
+    public ClusterView View => Views.Current;
+
+    public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
+
+    public required bool SpreadsFacts { get; init; }
+
+    public ulong ClusterHash => Runtime.Identity.ClusterHash;
+
+    public ITransport Transport => Runtime.Transport;
+
+    public IClientLinks Clients => Runtime.Pump.Links;
+
+    public int MaxDatagramSize => Runtime.MaxDatagramSize;
+
+    public required bool MayRelay { get; init; }
+
+    public TimeProvider TimeProvider { get; }
+
+    public ILogger Logger { get; }
+
+    public HookFeed Hooks { get; }
+
+    INodeHooks INodeContext.Hooks => Hooks;
+
+    public NodeMeter Meter { get; }
+
+    public CancellationToken Stopped => Runtime.Stopped;
+
+    public NodeRuntime GetRunningRuntime(string operation) => _state == GossipNodeState.Running ? Runtime : throw new GossipStateException(operation, _state);
+
+    /// <summary>Connects the features to the runtime of a node that is starting, and publishes the first view, which has only this node.</summary>
+    public void Attach(NodeRuntime runtime)
+    {
+        var identity = runtime.Identity;
+        _runtime = runtime;
+        Meter.Begin(identity.Instance.Id);
+        var local = new ClusterMember
+        {
+            Instance = identity.Instance,
+            Address = identity.Endpoint.SocketPart.ToIPEndPoint(),
+            Web = identity.Endpoint.Web,
+            State = MemberState.Joining,
+            Incarnation = 0,
+            IsLocal = true,
+            OwnName = identity.Name,
+        };
+        Views.Publish(new ClusterView(0, local, [local]));
+        NodeNames.AddSource(Views, id => View.FindName(id));
+        Hooks.ForwardMemberChanges();
+    }
+
+    public void SetState(GossipNodeState state)
+    {
+        (var previous, _state) = (_state, state);
+        if (previous != state)
+        {
+            Hooks.Publish(new NodeStateChanged(previous, state));
+        }
+
+        if (state == GossipNodeState.Stopped)
+        {
+            Views.Complete();
+            Hooks.Complete();
+            Meter.Dispose();
+        }
+    }
+
+    public void ThrowIfNotMember()
+    {
+        var state = _state;
+        if (_runtime is null || state is GossipNodeState.Left or GossipNodeState.Stopped)
+        {
+            throw new GossipStateException("Sending", state);
+        }
+    }
+
+    public PacketHeader Header()
+    {
+        var identity = Runtime.Identity;
+        return new(identity.Version, PacketKind.Data, KeyId: 0, identity.ClusterHash, identity.Instance);
+    }
+
+    public void Defer(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+
+    public Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken) =>
+        Runtime.ChangeFactsAsync([new FactChange(FactKind.System, key, value)], cancellationToken);
+
+    public async ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken)
+    {
+        while (SpreadsFacts) // a client does not gossip, and sends to each member instead
+        {
+            var outcome = await Runtime.Pump.CallAsync((engine, now) => engine.TryBroadcast(now, envelope.Span), cancellationToken).ConfigureAwait(false);
+            if (outcome == BroadcastOutcome.Accepted)
+            {
+                Runtime.Counters.BroadcastsSent.Add();
+            }
+
+            if (outcome != BroadcastOutcome.Busy)
+            {
+                return outcome == BroadcastOutcome.Accepted;
+            }
+
+            await Task.Delay(BusyDelay, TimeProvider, cancellationToken).ConfigureAwait(false);
+        }
+
+        return false;
+    }
+}

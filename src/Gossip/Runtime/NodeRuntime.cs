@@ -1,0 +1,314 @@
+using System.Collections.Immutable;
+using System.Net.Sockets;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Security;
+using Gossip.Transport;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Runtime;
+
+/// <summary>
+/// The running part of a node: the network, the membership engine on its pump, and the services that plug into them. A generation is one run of the engine:
+/// each start or rejoin begins a new, higher one.
+/// </summary>
+internal sealed class NodeRuntime : IAsyncDisposable
+{
+    private readonly RuntimeSetup _setup;
+    private readonly SealedTransport _transport;
+    private readonly PendingJoins _joins = new();
+    private readonly RuntimeReport _report;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly CancellationTokenSource _stop = new();
+    private TaskCompletionSource _leaveSettled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _introduced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _seedLoop = Task.CompletedTask;
+    private volatile bool _leaving;
+
+    public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, TimeProvider time, ILogger logger)
+    {
+        (_setup, Identity, Views, _time, _logger, Stopped) = (setup, setup.Identity, views, time, logger, _stop.Token);
+        _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
+        _transport = new SealedTransport(setup.Transport, setup.Keys, setup.SealScope, SealCapacity.For(setup.Engine.MaxMembers), _report, time);
+        Pump = new Pump(_transport, setup.Engine, time);
+        Pump.ViewChanged += OnViewChanged;
+        Pump.EventRaised += OnEngineEvent;
+        Pump.Undeliverable += OnUndeliverable;
+        Pump.Failed += OnPumpFailed;
+        Joiner = new Joiner(Pump, _joins, setup.Resolver, () => Identity.Endpoint, time);
+        Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, setup.Engine.IsClient ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
+    }
+
+    public NodeIdentity Identity { get; }
+
+    public Pump Pump { get; }
+
+    public Joiner Joiner { get; }
+
+    public SeedRetry Seeds { get; }
+
+    public Feed<ClusterView> Views { get; }
+
+    /// <summary>The features. They get events in this order, and end in the opposite one.</summary>
+    public ImmutableArray<INodeService> Services { get; private set; } = [];
+
+    public ITransport Transport => _transport;
+
+    public SocketTransport Sockets => _setup.Sockets;
+
+    /// <summary>The largest packet that fits in a datagram after encryption, in bytes.</summary>
+    public int MaxDatagramSize => _setup.Engine.MaxDatagramSize;
+
+    /// <summary>Fires when the node stops.</summary>
+    public CancellationToken Stopped { get; }
+
+    /// <summary>The exception that ended the pump, or null.</summary>
+    public Exception? PumpFailure { get; private set; }
+
+    /// <summary>Whether the pump or a service has work to do.</summary>
+    public bool IsBusy => Pump.IsBusy || Services.Any(static service => service.IsBusy);
+
+    public NodeCounters Counters => _report.Counters;
+
+    public SealCounters Seals => _transport.Counters;
+
+    public BroadcastCounters BroadcastCounters => _setup.Engine.BroadcastCounters;
+
+    public ProbeCounters Probes => _setup.Engine.ProbeCounters;
+
+    /// <summary>Plugs features in. Called before <see cref="StartAsync"/>.</summary>
+    public void Add(params ReadOnlySpan<INodeService> services) => Services = Services.AddRange(services);
+
+    /// <summary>Starts the engine with the node's first tags and metadata, and begins to read the network.</summary>
+    public async Task StartAsync(IReadOnlyList<FactChange> facts, CancellationToken cancellationToken)
+    {
+        await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);
+        Pump.Start();
+        _transport.Start(new PacketSwitch(Pump, _transport, Identity, Views, _report, Services));
+        await Pump.CallAsync(
+            (engine, now) =>
+            {
+                engine.Start(now, joining: Seeds.Count > 0);
+                engine.ChangeFacts(now, facts);
+            },
+            cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Tries the seeds once, starts the services, and keeps trying the seeds in the background.</summary>
+    public async Task JoinSeedsAsync(bool seedsMustResolve, CancellationToken cancellationToken)
+    {
+        var results = await Joiner.JoinAsync(Seeds.All, cancellationToken).ConfigureAwait(false);
+        if (seedsMustResolve && results.Count > 0 && results.All(static result => result.Failure == JoinFailure.Unresolvable))
+        {
+            throw results[0].Error!;
+        }
+
+        Seeds.LogResults(results, SeedRetry.InitialDelay);
+        if (results.Any(static result => result.Succeeded))
+        {
+            await WaitForIntroductionAsync(cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            GossipLog.Alone(_logger, results.Count); // logged even without seeds, because the cause may be an unset environment variable
+            await (results.Count > 0 ? BecomeAliveAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+        }
+
+        foreach (var service in Services)
+        {
+            service.Start();
+        }
+
+        _seedLoop = Task.Run(() => Seeds.RunAsync(Stopped), CancellationToken.None);
+    }
+
+    /// <summary>Joins through more addresses, which become seeds.</summary>
+    public async Task<IReadOnlyList<JoinResult>> JoinAsync(string[] addresses, CancellationToken cancellationToken)
+    {
+        Seeds.Add(addresses, guessed: false);
+        var results = await Joiner.JoinAsync(addresses, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
+            await (results.Any(static result => result.Succeeded) ? WaitForIntroductionAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (GossipStateException)
+        {
+            // The node stopped meanwhile. The results of the joins are still returned.
+        }
+
+        return results;
+    }
+
+    /// <summary>Begins a new generation after the node has left.</summary>
+    public Task RejoinAsync() => Pump.CallAsync(
+        (_, now) =>
+        {
+            _leaving = false;
+            Identity.AdvanceGeneration(_time.GetUtcNow(), above: 0, _setup.Random);
+            BeginNextGeneration(now, joining: true);
+            foreach (var service in Services)
+            {
+                service.Rejoin();
+            }
+        },
+        CancellationToken.None);
+
+    /// <summary>Changes the node's own tags, metadata and system facts atomically.</summary>
+    public Task ChangeFactsAsync(IReadOnlyList<FactChange> changes, CancellationToken cancellationToken) =>
+        Pump.CallAsync((engine, now) => engine.ChangeFacts(now, changes), cancellationToken);
+
+    public Task AnnounceLeavingAsync() => Pump.CallAsync(static (engine, now) => engine.AnnounceLeaving(now), CancellationToken.None);
+
+    /// <summary>Leaves the cluster and waits until other members have been informed. The token only cancels the wait.</summary>
+    public async Task LeaveAsync(CancellationToken cancellationToken)
+    {
+        _leaving = true;
+        _leaveSettled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Pump.CallAsync(static (engine, now) => engine.Leave(now), CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            await _leaveSettled.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await Pump.CallAsync(static (engine, _) => engine.Stop(), CancellationToken.None).ConfigureAwait(false);
+            GossipLog.Left(_logger);
+        }
+    }
+
+    /// <summary>Shuts down all parts immediately, without notifying other nodes.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _seedLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var service in Services.Reverse())
+        {
+            await service.CloseAsync().ConfigureAwait(false);
+        }
+
+        await _transport.DisposeAsync().ConfigureAwait(false);
+        await Pump.DisposeAsync().ConfigureAwait(false);
+        _setup.Dialer.Dispose();
+        ReleaseWaiters();
+        Views.Complete();
+        _stop.Dispose();
+    }
+
+    /// <summary>Stops waiting for a join to succeed, and makes the node an alive member of a cluster of its own.</summary>
+    private Task BecomeAliveAsync(CancellationToken cancellationToken) => Pump.CallAsync(static (engine, now) => engine.BecomeAlive(now), cancellationToken);
+
+    /// <summary>
+    /// After a successful join, waits until this node and the other members (those that its seeds know) have learned of each other. Waits no longer than the
+    /// join timeout.
+    /// </summary>
+    private async Task WaitForIntroductionAsync(CancellationToken cancellationToken)
+    {
+        await _introduced.Task.WaitAsync(_setup.Engine.Timing.JoinTimeout, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    private void OnViewChanged(GossipEngine engine)
+    {
+        if (engine.Version != Identity.Version)
+        {
+            Identity.Version = engine.Version;
+            GossipLog.VersionChanged(_logger, engine.Version, Identity.Versions);
+        }
+
+        var view = ViewBuilder.Build(engine.Table, Views.Current.Version + 1);
+        Views.Publish(view);
+        _report.Members.OnViewChanged(view);
+        foreach (var service in Services)
+        {
+            service.OnViewChanged(view);
+        }
+    }
+
+    private void OnEngineEvent(EngineEvent engineEvent)
+    {
+        _report.OnEngineEvent(engineEvent, Views.Current);
+        switch (engineEvent.Kind)
+        {
+            case EngineEventKind.BroadcastReceived:
+                foreach (var service in Services)
+                {
+                    service.OnBroadcast(engineEvent.Subject, engineEvent.Payload.Span);
+                }
+
+                break;
+            case EngineEventKind.JoinSettled:
+                if (engineEvent.Status == JoinStatus.Accepted && _introduced.Task.IsCompleted)
+                {
+                    _introduced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                }
+
+                _joins.OnSettled(engineEvent);
+                break;
+            case EngineEventKind.Introduced:
+                _introduced.TrySetResult();
+                break;
+            case EngineEventKind.LeaveSettled:
+                _leaveSettled.TrySetResult();
+                break;
+            case EngineEventKind.GenerationOutdated:
+                RaiseGeneration(engineEvent.Generation);
+                break;
+        }
+    }
+
+    private void OnUndeliverable(NodeEndpoint peer, Exception? error)
+    {
+        _report.OnUndeliverable(peer, error);
+        foreach (var service in error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? Services : [])
+        {
+            service.OnLinkEvent(new LinkEvent(LinkEventKind.Refused, peer, Connection: null));
+        }
+    }
+
+    private void OnPumpFailed(Exception error)
+    {
+        PumpFailure = error;
+        GossipLog.PumpFailed(_logger, error);
+        ReleaseWaiters();
+    }
+
+    /// <summary>Releases all callers that wait for a join or a leave. The pump has ended, so it will not complete them.</summary>
+    private void ReleaseWaiters()
+    {
+        _leaveSettled.TrySetResult();
+        _introduced.TrySetResult();
+        _joins.Stop();
+    }
+
+    /// <summary>
+    /// Starts a generation that is higher than <paramref name="known"/>, the one that other nodes remember for this node. The node keeps its tags and
+    /// metadata, and rejoins through the members that it knows.
+    /// </summary>
+    private void RaiseGeneration(ulong known)
+    {
+        if (known < Identity.Instance.Generation || _leaving)
+        {
+            return; // already raised, or the node is leaving or has left
+        }
+
+        Identity.AdvanceGeneration(_time.GetUtcNow(), above: known, _setup.Random);
+        GossipLog.GenerationRaised(_logger, known, Identity.Instance);
+        BeginNextGeneration(Pump.Now, joining: false);
+    }
+
+    private void BeginNextGeneration(Moment now, bool joining) => Pump.ReplaceEngine((previous, outbox) =>
+    {
+        previous.Abandon(now);
+        var next = new GossipEngine(_setup.Engine with { Self = Identity.Instance, RandomSeed = _setup.Random.NextUInt64() }, outbox);
+        next.Start(now, joining);
+        next.InheritFacts(now, previous);
+        if (!joining)
+        {
+            next.JoinThroughMembersOf(now, previous);
+        }
+
+        return next;
+    });
+}

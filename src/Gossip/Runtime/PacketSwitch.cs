@@ -1,0 +1,121 @@
+using Gossip.Primitives;
+using Gossip.Transport;
+using Gossip.Wire;
+
+namespace Gossip.Runtime;
+
+/// <summary>
+/// Passes each received packet to the services that take its <see cref="PacketKind"/>, on the thread that read it. Only the remaining packets, those of the
+/// membership protocol, wait in the queue of the <see cref="Pump"/>.
+/// </summary>
+internal sealed class PacketSwitch(
+    Pump pump, ITransport transport, NodeIdentity identity, Feed<ClusterView> views, RuntimeReport report, IReadOnlyList<INodeService> services)
+    : ITransportSink
+{
+    private readonly INodeService[] _services = [.. services];
+    private readonly INodeService[][] _byKind = [.. Enum.GetValues<PacketKind>().Select(kind => services.Where(service => service.Packets == kind).ToArray())];
+
+    public TimeSpan GetReceiveTimeout(TimeSpan longest) => pump.GetReceiveTimeout(longest);
+
+    public void OnReceiveTimeout() => pump.OnReceiveTimeout();
+
+    public void OnDatagram(in NodeEndpoint from, ReadOnlySpan<byte> packet)
+    {
+        pump.OnReaderBusy();
+        if (!PacketHeader.TryRead(packet, out var header))
+        {
+            return;
+        }
+
+        if (IsForPump(header.Kind))
+        {
+            pump.OnDatagram(from, packet);
+        }
+        else if (header.Kind == PacketKind.Data) // the other kinds are sent on connections only
+        {
+            Pass(header, packet, connection: null);
+        }
+    }
+
+    public ValueTask OnFrameAsync(ITransportConnection connection, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken)
+    {
+        if (!PacketHeader.TryRead(packet.Span, out var header))
+        {
+            connection.Close(new InvalidDataException("Received a frame that is not a gossip packet."));
+        }
+        else if (connection.RemoteNode is { IsNone: false } authenticated && authenticated != header.Sender.Id)
+        {
+            report.OnImpostor(authenticated, header.Sender.Id, connection);
+            connection.Close(new InvalidDataException($"Node {authenticated} sent a packet as node {header.Sender.Id}."));
+        }
+        else if (IsForPump(header.Kind))
+        {
+            return pump.OnFrameAsync(connection, packet, cancellationToken);
+        }
+        else
+        {
+            pump.Links.Add(connection, header.Sender);
+            Pass(header, packet.Span, connection);
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
+    public void OnDisconnected(ITransportConnection connection, Exception? error)
+    {
+        pump.Links.Remove(connection); // first, so that no service finds a client that is gone
+        Tell(new LinkEvent(LinkEventKind.Closed, connection.Peer, connection));
+        pump.OnDisconnected(connection, error);
+    }
+
+    public void OnFrameUndeliverable(in NodeEndpoint to, ReadOnlySpan<byte> packet, Exception error)
+    {
+        var kind = PacketHeader.TryRead(packet, out var header) ? header.Kind : PacketKind.Control;
+        foreach (var service in IsForPump(kind) ? [] : _byKind[(int)kind])
+        {
+            service.OnUndeliverable(to, packet);
+        }
+
+        if (kind is not (PacketKind.Data or PacketKind.Stream)) // the fate of users' bytes is no evidence about a member
+        {
+            pump.OnFrameUndeliverable(to, packet, error);
+        }
+    }
+
+    public void OnDatagramSendFailed(in NodeEndpoint to, Exception error) => pump.OnDatagramSendFailed(to, error);
+
+    public void OnSendSpaceAvailable(ITransportConnection connection) => Tell(new LinkEvent(LinkEventKind.HasRoom, connection.Peer, connection));
+
+    public void OnTlsRefused(in NodeEndpoint dialled, TlsRefusedException reason) => report.OnTlsRefused(dialled, reason);
+
+    public void OnAcceptFailed(Exception error) => report.OnAcceptFailed(transport.LocalEndpoint, error);
+
+    private static bool IsForPump(PacketKind kind) => kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.Stream);
+
+    private void Pass(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
+    {
+        if (header.ClusterHash != identity.ClusterHash || header.KeyId != 0 || !identity.Versions.Contains(header.Version))
+        {
+            return;
+        }
+
+        // A connection whose peer is still unknown now belongs to the member that sent this packet. Frames to that member then use the connection.
+        if (connection is { Peer.IsNone: true } && views.Current.Find(header.Sender.Id) is { } member && member.Instance == header.Sender)
+        {
+            transport.BindConnection(connection, member.Endpoint);
+        }
+
+        foreach (var service in _byKind[(int)header.Kind])
+        {
+            service.OnPacket(header, packet, connection);
+        }
+    }
+
+    private void Tell(LinkEvent linkEvent)
+    {
+        foreach (var service in _services)
+        {
+            service.OnLinkEvent(linkEvent);
+        }
+    }
+}

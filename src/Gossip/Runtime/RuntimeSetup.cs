@@ -1,0 +1,30 @@
+using Gossip.Discovery;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Security;
+using Gossip.Transport;
+
+namespace Gossip.Runtime;
+
+/// <summary>What a <see cref="NodeRuntime"/> is made of. The runtime owns the transport and the dialer.</summary>
+/// <param name="Identity">The identity of the node.</param>
+/// <param name="Engine">The options of the first generation's engine.</param>
+/// <param name="Random">The source of all random choices, so that a simulation can repeat them.</param>
+/// <param name="Transport">Carries the packets: the sockets, or a network in memory.</param>
+/// <param name="Sockets">The sockets. A node on a network in memory opens none.</param>
+/// <param name="Dialer">Opens connections to URLs.</param>
+/// <param name="Keys">The keys that encrypt the packets.</param>
+/// <param name="SealScope">The cluster for which the keys are derived.</param>
+/// <param name="Resolver">Resolves the names of seeds.</param>
+/// <param name="SeedSources">The providers of further seeds.</param>
+internal sealed record RuntimeSetup(
+    NodeIdentity Identity,
+    EngineOptions Engine,
+    SeededRandom Random,
+    ITransport Transport,
+    SocketTransport Sockets,
+    IDisposable Dialer,
+    GossipKeys Keys,
+    SealScope SealScope,
+    SeedResolver Resolver,
+    SeedSources SeedSources);

@@ -1,0 +1,31 @@
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+using Gossip.Wire;
+
+namespace Gossip.Tables;
+
+/// <summary>The replicated table of a running node: the register that holds it, and the client that users call.</summary>
+internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
+{
+    public static RegisterRole Role { get; } = new(
+        "table",
+        "table",
+        static state => ((TableState)state).SizeInBytes,
+        new RegisterFacts("agreement", TableFacts.Version),
+        MessageKind.AcceptorRequest,
+        static (message, mayHaveHappened) => new TableUnavailableException(message, mayHaveHappened),
+        static message => new TableSupersededException(message));
+
+    /// <summary>Opens the node's store of the table. <paramref name="random"/> gives the id of a new store, and the seed of the engine.</summary>
+    public static async Task<NodeTable> OpenAsync(
+        INodeContext node, TableOptions options, RegisterSettings settings, BootstrapPlan bootstrap, SeededRandom random, CancellationToken cancellationToken)
+    {
+        var id = random.NextGuid();
+        var store = await settings.OpenStoreAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
+        var setup = settings.CreateSetup(node, store, TableFormat.Instance, bootstrap, random.NextUInt64());
+        var agreement = new AgreementHost(node, Role, setup, store, settings.Metrics);
+        return new NodeTable(agreement, new TableClient(agreement, node, options));
+    }
+}

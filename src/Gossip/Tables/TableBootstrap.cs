@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using Gossip.Agreement;
+using Gossip.Primitives;
+
+namespace Gossip.Tables;
+
+/// <summary>Decides from a member's options how it takes part in creating the first table.</summary>
+internal static class TableBootstrap
+{
+    /// <param name="table">The options of the table.</param>
+    /// <param name="seeds">The configured seeds.</param>
+    /// <param name="hasSeedProviders">Whether further seeds come from providers.</param>
+    /// <param name="advertised">The address of this node.</param>
+    /// <param name="usesDevelopmentDefaults">Whether the node has neither seeds nor an address configured, as in development.</param>
+    public static BootstrapPlan CreatePlan(
+        TableOptions table, string[] seeds, bool hasSeedProviders, in NodeEndpoint advertised, bool usesDevelopmentDefaults) =>
+        table.GetEffectiveFounding(advertised.IsLoopback, seeds.Length > 0 || hasSeedProviders) switch
+        {
+            TableFounding.Single => new BootstrapPlan(
+                usesDevelopmentDefaults && table.Founding != TableFounding.Single ? BootstrapKind.Developer : BootstrapKind.Alone, [])
+            {
+                Seeds = [.. seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed)) is { } endpoint ? endpoint.ToString() : seed)],
+            },
+            TableFounding.Expect when table.InitialNodes > 0 => new BootstrapPlan(BootstrapKind.Expected, [], table.InitialNodes, table.InitialNodes),
+            TableFounding.Expect => new BootstrapPlan(BootstrapKind.Expected, [], table.Expect, table.ExpectOf),
+            TableFounding.Seeds =>
+                CreatePlanFromSeeds([.. seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed))!.Value)], advertised, table.Votes),
+            _ => BootstrapPlan.Never,
+        };
+
+    /// <summary>
+    /// Derives the bootstrap plan from the seeds. The plan lists the nodes that create the first table. A voting node that is not among its own seeds adds
+    /// itself to the list. Such an extended list is used only if every listed node derives the same list.
+    /// </summary>
+    private static BootstrapPlan CreatePlanFromSeeds(ImmutableArray<NodeEndpoint> seeds, NodeEndpoint advertised, bool votes)
+    {
+        var useSeedsAsGiven = !votes || seeds.Length == 0 || seeds.Length == Configuration.MaxBootstrapNodes
+            || seeds.Any(seed => seed.SharesAddressWith(advertised));
+        var self = advertised.HasSocket && seeds.Any(seed => seed.HasSocket) ? advertised.SocketPart : advertised.Web is null ? advertised : advertised.WebPart;
+        return useSeedsAsGiven
+            ? new BootstrapPlan(BootstrapKind.Listed, seeds)
+            : new BootstrapPlan(BootstrapKind.Listed, [.. seeds, self]) { IsInferred = true };
+    }
+
+    /// <summary>Gets the endpoint of an address, or null if the address is a name that would have to be resolved.</summary>
+    private static NodeEndpoint? EndpointOf(GossipAddress address) =>
+        address.Web is { } web ? NodeEndpoint.From(web) : address.Ip is { } ip ? NodeEndpoint.From(ip, (ushort)address.Port) : null;
+}
