@@ -1,10 +1,7 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using Gossip.Tests;
 using Gossip.Tests.Node;
-using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Samples;
 using Xunit;
@@ -31,42 +28,33 @@ public sealed class NginxTests
         await WebNode.TalkAsync(hidden.Node, open.Node);
     }
 
-    private sealed class Nginx(Process process, DirectoryInfo folder) : IAsyncDisposable
+    private sealed class Nginx(TestProcess process, DirectoryInfo folder) : IAsyncDisposable
     {
         public static async Task<Nginx> StartAsync(int port, int target, bool passesUpgrades)
         {
-            Skipping.Unless(OperatingSystem.IsLinux(), "nginx is looked for on Linux only.");
             var folder = Directory.CreateTempSubdirectory("gossip-nginx-");
             var file = Path.Combine(folder.FullName, "nginx.conf");
             await File.WriteAllTextAsync(file, Configuration(port, target, passesUpgrades), WebNode.Cancel);
-            var start = new ProcessStartInfo("nginx", ["-p", folder.FullName, "-c", file, "-e", "stderr"]) { RedirectStandardError = true };
-            start.Environment["PATH"] += ":/usr/sbin:/sbin";
-            Process? process = null;
             try
             {
-                process = Process.Start(start);
+                return new Nginx(await TestProcess.StartServerAsync("nginx", "nginx", ["-p", folder.FullName, "-c", file, "-e", "stderr"], AcceptsAsync), folder);
             }
-            catch (Win32Exception)
+            catch
             {
                 folder.Delete(recursive: true);
-                Skipping.Because("nginx is not installed: apt-get install nginx.");
+                throw;
             }
 
-            var server = new Nginx(process!, folder);
-            await Awaiting.UntilAsync(async () =>
+            async Task<bool> AcceptsAsync()
             {
-                Assert.False(process!.HasExited, process.HasExited ? await process.StandardError.ReadToEndAsync(WebNode.Cancel) : "");
                 using var client = new TcpClient();
                 return await Record.ExceptionAsync(() => client.ConnectAsync("127.0.0.1", port, WebNode.Cancel).AsTask()) is null;
-            });
-            return server;
+            }
         }
 
         public async ValueTask DisposeAsync()
         {
-            process.Kill();
-            await process.WaitForExitAsync(CancellationToken.None);
-            process.Dispose();
+            await process.DisposeAsync();
             folder.Delete(recursive: true);
         }
 

@@ -1,5 +1,4 @@
 using Gossip.Tests;
-using Gossip.Tests.Samples;
 
 namespace Gossip.Packages.Tests;
 
@@ -12,20 +11,20 @@ internal sealed class OwnNetwork : IAsyncDisposable
     private const string IsUp = "up";
     private const string TurnOn = "ip link set lo up";
 
-    private readonly SampleProcess _holder;
+    private readonly TestProcess _holder;
 
-    private OwnNetwork(SampleProcess holder) => _holder = holder;
+    private OwnNetwork(TestProcess holder) => _holder = holder;
 
     public static async Task<OwnNetwork> CreateAsync()
     {
         Skipping.Unless(await CanCreateAsync(), "A network namespace needs Linux with util-linux and iproute2, and root.");
-        var network = new OwnNetwork(SampleProcess.StartProgram("unshare", "--net", "sh", "-c", $"{TurnOn} && echo {IsUp} && exec cat"));
+        var network = new OwnNetwork(TestProcess.Start("unshare", "--net", "sh", "-c", $"{TurnOn} && echo {IsUp} && exec cat"));
         await network._holder.WhenAsync(IsUp);
         return network;
     }
 
     /// <summary>Starts a program of .NET there.</summary>
-    public SampleProcess Start(string program) => SampleProcess.StartProgram("nsenter", "--target", $"{_holder.Id}", "--net", "dotnet", program);
+    public TestProcess Start(string program) => TestProcess.Start("nsenter", "--target", $"{_holder.Id}", "--net", "dotnet", program);
 
     public ValueTask DisposeAsync() => _holder.DisposeAsync();
 
@@ -36,7 +35,7 @@ internal sealed class OwnNetwork : IAsyncDisposable
             return false;
         }
 
-        await using var attempt = SampleProcess.StartProgram("sh", "-c", $"unshare --net {TurnOn}");
+        await using var attempt = TestProcess.Start("sh", "-c", $"unshare --net {TurnOn}");
         return await attempt.WaitForExitAsync() == 0;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Packages.Tests;
@@ -68,7 +69,6 @@ public sealed class Workshop : IDisposable
     private static async Task<string> RunAsync(ProcessStartInfo start, bool isPatient)
     {
         var command = $"{start.FileName} {string.Join(' ', start.ArgumentList)}";
-        start.RedirectStandardOutput = start.RedirectStandardError = true;
         if (isPatient && !OperatingSystem.IsWindows())
         {
             start.ArgumentList.Insert(0, start.FileName);
@@ -76,20 +76,8 @@ public sealed class Workshop : IDisposable
             start.FileName = "nice";
         }
 
-        using var process = Process.Start(start)!;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Patience);
-        try
-        {
-            var output = process.StandardOutput.ReadToEndAsync(limit.Token);
-            var errors = process.StandardError.ReadToEndAsync(limit.Token);
-            await process.WaitForExitAsync(limit.Token);
-            Assert.True(process.ExitCode == 0, $"{command} failed with {process.ExitCode}:\n{await output}{await errors}");
-            return await output;
-        }
-        finally
-        {
-            process.Kill(entireProcessTree: true); // does nothing to one that has ended
-        }
+        var (exitCode, output, errors) = await TestProcess.RunAsync(start, patience: Patience);
+        Assert.True(exitCode == 0, $"{command} failed with {exitCode}:\n{output}{errors}");
+        return output;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Tests;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -32,20 +33,11 @@ public sealed class ProcessTests(ToolCluster cluster) : IClassFixture<ToolCluste
 
     private async Task<string> RunAsync(params string[] arguments)
     {
-        var start = new ProcessStartInfo("dotnet", ["exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll"), .. arguments]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", ["exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll"), .. arguments]);
         start.Environment["Gossip__ClusterName"] = cluster.Name;
         start.Environment["Gossip__Seeds__0"] = cluster.Seed;
-        using var process = Process.Start(start)!;
-        try
-        {
-            var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken).InTime();
-            await process.WaitForExitAsync(TestContext.Current.CancellationToken).InTime();
-            Assert.Equal(ExitCode.Success, process.ExitCode);
-            return output;
-        }
-        finally
-        {
-            process.Kill(); // does nothing to one that has ended
-        }
+        var (exitCode, output, _) = await TestProcess.RunAsync(start);
+        Assert.Equal(ExitCode.Success, exitCode);
+        return output;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Tests;
 
 namespace Gossip.Containers.Tests.Engine;
 
@@ -13,21 +14,6 @@ internal static class CommandLine
         return exitCode == 0 ? output.Trim() : throw new InvalidOperationException($"'{program} {string.Join(' ', arguments)}' failed with {exitCode}: {error} {output}");
     }
 
-    public static async Task<(int ExitCode, string Output, string Error)> TryRunAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
-    {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
-        using var process = Process.Start(start)!;
-        try
-        {
-            var output = process.StandardOutput.ReadToEndAsync(cancellationToken);
-            var error = process.StandardError.ReadToEndAsync(cancellationToken);
-            await process.WaitForExitAsync(cancellationToken);
-            return (process.ExitCode, await output, await error);
-        }
-        catch
-        {
-            process.Kill(entireProcessTree: true);
-            throw;
-        }
-    }
+    public static Task<(int ExitCode, string Output, string Errors)> TryRunAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellationToken) =>
+        TestProcess.RunAsync(new ProcessStartInfo(program, arguments), null, Timeout.InfiniteTimeSpan, cancellationToken);
 }

@@ -12,7 +12,7 @@ namespace Gossip.Tests.Agreement;
 /// </summary>
 internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = null)
 {
-    private static readonly long Step = TimeSpan.FromMilliseconds(5).Ticks;
+    public static readonly long Step = TimeSpan.FromMilliseconds(5).Ticks;
     private static readonly long GossipDelay = TimeSpan.FromMilliseconds(200).Ticks;
     private readonly SeededRandom _random = new(seed);
     private readonly IRegisterFormat _format = format ?? TableFormat.Instance;
@@ -28,6 +28,15 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
 
     /// <summary>The probability that a notice reaches another node in one round of gossip.</summary>
     public double Hearing { get; init; } = 1;
+
+    /// <summary>The most time that a message takes beyond its first millisecond.</summary>
+    public TimeSpan Jitter { get; init; } = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Changes the setup of every node.</summary>
+    public Func<AgreementSetup, AgreementSetup> Configure { get; init; } = static setup => setup;
+
+    /// <summary>Sees a node's outbox first. It may take messages out, and <see cref="Post"/> them in its own way.</summary>
+    public Action<Member>? Intercept { get; init; }
 
     public List<ClientResult> Results { get; } = [];
 
@@ -57,7 +66,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
             RandomSeed = _random.NextUInt64(),
             OpenCount = isDurable ? life : 0,
         };
-        var member = new Member(node, life, setup, isDurable ? before?.Log ?? [] : []);
+        var member = new Member(node, life, Configure(setup), isDurable ? before?.Log ?? [] : []);
         Members[node] = member;
         foreach (var other in Members.Values.Where(_ => Hearing < 1))
         {
@@ -210,6 +219,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
 
     public void CarryOut(Member member)
     {
+        Intercept?.Invoke(member);
         var outbox = member.Outbox;
         var (requests, replies, proposals, answers) = (outbox.Requests.ToList(), outbox.Replies.ToList(), outbox.Proposals.ToList(), outbox.Answers.ToList());
         Results.AddRange(outbox.Results);
@@ -270,7 +280,8 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
     private AcceptorReply Copy(AcceptorReply reply) =>
         new AgreementFormat(new ValueFormat(_format)).TryRead(AgreementFormat.Encode(reply), out AcceptorReply read) ? read : throw new InvalidDataException($"{reply} is not read as it was written.");
 
-    private void Post(Member from, NodeId to, Action<Member> deliver)
+    /// <summary>Sends a message, which arrives later unless a fault prevents it.</summary>
+    public void Post(Member from, NodeId to, Action<Member> deliver)
     {
         var target = Members.Values.FirstOrDefault(member => member.Setup.Self.Id == to);
         if (target is null)
@@ -293,7 +304,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
                     CarryOut(there);
                 }
             },
-            (Now + TimeSpan.FromMilliseconds(1).Ticks + _random.NextTicks(TimeSpan.FromMilliseconds(10).Ticks), _order++));
+            (Now + TimeSpan.FromMilliseconds(1).Ticks + _random.NextTicks(Jitter.Ticks), _order++));
     }
 
     /// <summary>The other nodes as a node knows them, with the last notice of each.</summary>

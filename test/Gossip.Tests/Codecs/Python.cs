@@ -23,7 +23,7 @@ internal static class Python
         {
             try
             {
-                if ((await StartAsync(candidate, "import msgpack", "", CancellationToken.None)).Code == 0)
+                if ((await StartAsync(candidate, "import msgpack", "", CancellationToken.None)).ExitCode == 0)
                 {
                     return candidate;
                 }
@@ -37,18 +37,6 @@ internal static class Python
         return null;
     }
 
-    private static async Task<(int Code, string Output, string Error)> StartAsync(string python, string script, string input, CancellationToken cancellationToken)
-    {
-        using var process = new Process
-        {
-            StartInfo = new ProcessStartInfo(python, ["-c", script]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true },
-        };
-        process.Start();
-        var output = process.StandardOutput.ReadToEndAsync(cancellationToken);
-        var error = process.StandardError.ReadToEndAsync(cancellationToken);
-        await process.StandardInput.WriteAsync(input.AsMemory(), cancellationToken);
-        process.StandardInput.Close();
-        await process.WaitForExitAsync(cancellationToken);
-        return (process.ExitCode, await output, await error);
-    }
+    private static Task<(int ExitCode, string Output, string Errors)> StartAsync(string python, string script, string input, CancellationToken cancellationToken) =>
+        TestProcess.RunAsync(new ProcessStartInfo(python, ["-c", script]), input, Timeout.InfiniteTimeSpan, cancellationToken);
 }

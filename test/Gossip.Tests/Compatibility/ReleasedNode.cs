@@ -1,14 +1,11 @@
-using System.Diagnostics;
-using Gossip.Tests.Transport;
-
 namespace Gossip.Tests.Compatibility;
 
 /// <summary>A node of a released version, in a process of its own: it gets its orders line by line.</summary>
 internal sealed class ReleasedNode : IAsyncDisposable
 {
-    private readonly Process _process;
+    private readonly TestProcess _process;
 
-    private ReleasedNode(Process process) => _process = process;
+    private ReleasedNode(TestProcess process) => _process = process;
 
     public NodeId Id { get; private set; }
 
@@ -16,10 +13,10 @@ internal sealed class ReleasedNode : IAsyncDisposable
 
     public static async Task<ReleasedNode> StartAsync(string assembly, string cluster, string key, params string[] seeds)
     {
-        var node = new ReleasedNode(Process.Start(new ProcessStartInfo("dotnet", [assembly, "node", cluster, key, .. seeds]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+        var node = new ReleasedNode(TestProcess.Start("dotnet", [assembly, "node", cluster, key, .. seeds]));
         try
         {
-            var line = (await node.ReadAsync()).Split(' ');
+            var line = (await node._process.ReadLineAsync()).Split(' ');
             (node.Id, node.Address) = (NodeId.Parse(line[0]), line[1]);
             return node;
         }
@@ -32,22 +29,9 @@ internal sealed class ReleasedNode : IAsyncDisposable
 
     public async Task<string> DoAsync(string order)
     {
-        await _process.StandardInput.WriteLineAsync(order);
-        await _process.StandardInput.FlushAsync();
-        return await ReadAsync();
+        await _process.WriteLineAsync(order);
+        return await _process.ReadLineAsync();
     }
 
-    public ValueTask DisposeAsync()
-    {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-        }
-
-        _process.Dispose();
-        return ValueTask.CompletedTask;
-    }
-
-    private async Task<string> ReadAsync() =>
-        await _process.StandardOutput.ReadLineAsync().InTime() ?? throw new InvalidOperationException("The released node ended; its errors are above.");
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -8,7 +7,7 @@ namespace Gossip.Tests.Coordination;
 
 /// <summary>Voters in processes of their own. The coordinator of the lock store is stopped or killed, while nodes hold a lock and write.</summary>
 [Long]
-public sealed class CoordinatorProcessTests : IDisposable
+public sealed class CoordinatorProcessTests : IAsyncDisposable
 {
     private const string Setting = "GOSSIP_TEST_LOCK_VOTER";
     private const string Name = "job";
@@ -19,7 +18,7 @@ public sealed class CoordinatorProcessTests : IDisposable
     private const int WritesOfTurn = 20;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("gossip-voters-").FullName;
-    private readonly List<Process> _voters = [];
+    private readonly List<TestProcess> _voters = [];
     private readonly Lock _gate = new();
     private readonly ConcurrentQueue<long> _counts = [];
     private int _attempts;
@@ -48,12 +47,12 @@ public sealed class CoordinatorProcessTests : IDisposable
         await ProgressAsync();
         await Awaiting.UntilAsync(async () => await cluster.Nodes.First().GetCoordinationStatusAsync(Token) is { Diagnosis: "", Acceptors.Length: Voters }); // it may begin with one voter
         var victim = await CoordinatorAsync();
-        await ChildTest.SignalAsync(_voters[victim], signal);
+        _voters[victim].Signal(signal);
         await ProgressAsync();
         Assert.NotEqual(victim, await CoordinatorAsync(victim));
         if (signal == "STOP")
         {
-            await ChildTest.SignalAsync(_voters[victim], "CONT");
+            _voters[victim].Signal("CONT");
             await Awaiting.UntilAsync(() => Enumerable.Range(0, Voters).Count(voter => File.Exists(PathOf(voter))) == 1);
             await ProgressAsync();
         }
@@ -93,13 +92,11 @@ public sealed class CoordinatorProcessTests : IDisposable
         }
     }
 
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
         foreach (var voter in _voters)
         {
-            voter.Kill();
-            voter.WaitForExit();
-            voter.Dispose();
+            await voter.DisposeAsync();
         }
 
         Directory.Delete(_directory, recursive: true);

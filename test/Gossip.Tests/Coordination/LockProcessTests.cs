@@ -8,7 +8,7 @@ namespace Gossip.Tests.Coordination;
 
 /// <summary>Processes that share a lock, while the one that holds it is stopped, continued and killed by signals.</summary>
 [Long]
-public sealed class LockProcessTests : IDisposable
+public sealed class LockProcessTests : IAsyncDisposable
 {
     private const string Setting = "GOSSIP_TEST_LOCK_USER";
     private const string Lock = "job";
@@ -17,7 +17,7 @@ public sealed class LockProcessTests : IDisposable
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(500);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("gossip-locks-").FullName;
-    private readonly List<Process> _users = [];
+    private readonly List<TestProcess> _users = [];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -35,7 +35,7 @@ public sealed class LockProcessTests : IDisposable
 
         var stopped = await SignalHolderAsync(nodes[0], "STOP");
         await NextHolderAsync(nodes[0], stopped.Token);
-        await SignalAsync(stopped.User, "CONT");
+        _users[stopped.User].Signal("CONT");
         var killed = await SignalHolderAsync(nodes[0], "KILL", except: stopped.User);
         await NextHolderAsync(nodes[0], killed.Token);
         await Awaiting.UntilAsync(() => Records(stopped.User).Last().Token > killed.Token); // the stopped process takes part again
@@ -75,13 +75,11 @@ public sealed class LockProcessTests : IDisposable
         }
     }
 
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
         foreach (var user in _users)
         {
-            user.Kill();
-            user.WaitForExit();
-            user.Dispose();
+            await user.DisposeAsync();
         }
 
         Directory.Delete(_directory, recursive: true);
@@ -107,14 +105,14 @@ public sealed class LockProcessTests : IDisposable
         while (true)
         {
             var user = Enumerable.Range(0, Users).Where(user => user != except && !_users[user].HasExited).MaxBy(user => Records(user).LastOrDefault().At);
-            await SignalAsync(user, "STOP");
+            _users[user].Signal("STOP");
             if (await node.Locks.FindAsync(Lock, Token) is { } holder && holder.Token == Records(user).LastOrDefault().Token)
             {
-                await SignalAsync(user, signal);
+                _users[user].Signal(signal);
                 return (user, holder.Token);
             }
 
-            await SignalAsync(user, "CONT");
+            _users[user].Signal("CONT");
         }
     }
 
@@ -128,6 +126,4 @@ public sealed class LockProcessTests : IDisposable
             }
         }
     }
-
-    private Task SignalAsync(int user, string signal) => ChildTest.SignalAsync(_users[user], signal);
 }

@@ -12,6 +12,7 @@ internal sealed record SentPacket(TransmitPath Path, NodeEndpoint To, byte[] Byt
 internal sealed class EngineHarness
 {
     private const ulong WallStart = 1_000_000_000;
+    private const long Connection = 9;
     private readonly Outbox _outbox = new();
     private readonly List<SentPacket> _sent = [];
     private long _ticks;
@@ -90,6 +91,30 @@ internal sealed class EngineHarness
         List<SentPacket> taken = [.. _sent];
         _sent.Clear();
         return taken;
+    }
+
+    /// <summary>Delivers frames over one stream between two engines, until neither has one to send. No time passes.</summary>
+    /// <returns>The most bytes that one frame made an engine send.</returns>
+    public int ExchangeStreams(EngineHarness other)
+    {
+        Queue<(EngineHarness To, EngineHarness From, byte[] Frame)> way = new();
+        Send(this, other);
+        Send(other, this);
+        var largestAnswer = 0;
+        while (way.TryDequeue(out var next))
+        {
+            next.To.Receive(new PacketSource(next.From.Options.Endpoint, Connection), next.Frame);
+            largestAnswer = Math.Max(largestAnswer, Send(next.To, next.From));
+        }
+
+        return largestAnswer;
+
+        int Send(EngineHarness from, EngineHarness to)
+        {
+            var frames = from.Take().FindAll(packet => packet.Path != TransmitPath.Datagram);
+            frames.ForEach(frame => way.Enqueue((to, from, frame.Bytes)));
+            return frames.Sum(frame => frame.Bytes.Length);
+        }
     }
 
     private void Collect()

@@ -58,12 +58,11 @@ public sealed class PacketHandlerTests
         var b = EngineHarness.Started('b', 'a');
         a.Hear('b', TestNodes.Says('b', MemberState.Alive));
         a.Take();
-        var pair = new EnginePair(a, b);
         b.Do((engine, now) => engine.Join(now, TestNodes.Endpoint('a'), 1));
 
-        pair.ExchangeStreams();
+        var largest = a.ExchangeStreams(b);
 
-        Assert.InRange(pair.LargestAnswer, ValuesEach * ValueSize, LargestAnswer);
+        Assert.InRange(largest, ValuesEach * ValueSize, LargestAnswer);
         Assert.All(names, name => Assert.Equal(a.Member(name).Facts.Position, b.Member(name).Facts.Position));
         Assert.Equal(Talkers * ValuesEach, names.Sum(name => b.Member(name).Facts.ToChanges().Count()));
     }

@@ -21,7 +21,7 @@ public sealed class JoinRefusalTests
         newcomer.Do((engine, now) => engine.Start(now, joining: true));
         newcomer.Do((engine, now) => engine.Join(now, TestNodes.Endpoint('a'), Token));
 
-        new EnginePair(host, newcomer).ExchangeStreams();
+        host.ExchangeStreams(newcomer);
         host.Advance(host.Options.Timing.ProbeInterval * Rounds);
 
         Assert.Equal(JoinStatus.VersionMismatch, Assert.Single(newcomer.Events, item => item.Kind == EngineEventKind.JoinSettled).Status);
@@ -53,7 +53,7 @@ public sealed class JoinRefusalTests
 
         Assert.Equal(1, host.Engine.Table.Count);
         newcomer.Receive(new PacketSource(TestNodes.Endpoint('a'), 1), reply);
-        new EnginePair(host, newcomer).ExchangeStreams();
+        host.ExchangeStreams(newcomer);
 
         Assert.Equal(MemberState.Alive, host.Member('b').State);
         Assert.Equal(["mine"], host.Member('b').Facts.Tags);

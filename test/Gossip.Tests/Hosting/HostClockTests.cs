@@ -1,3 +1,4 @@
+using Gossip.Tests.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -13,7 +14,7 @@ public sealed class HostClockTests
     public async Task Node_runs_with_a_registered_clock_that_stands_still()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<TimeProvider>(new StandingClock());
+        builder.Services.AddSingleton<TimeProvider>(new TestClock());
         builder.AddGossip(static options =>
         {
             options.BindAddress = "127.0.0.1:0";

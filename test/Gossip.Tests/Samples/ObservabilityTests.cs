@@ -30,7 +30,7 @@ public sealed partial class ObservabilityTests
             File.WriteAllText(Path.Combine(folder.FullName, "alerts.yml"), Read("alerts.yml"));
             await using var sample = SampleProcess.Start("Observability", "--urls", $"http://{metrics}");
             await sample.WhenAsync(static output => output.Contains("ready", StringComparison.Ordinal));
-            await using var reader = SampleProcess.StartProgram(
+            await using var reader = TestProcess.Start(
                 prometheus,
                 "--config.file", Path.Combine(folder.FullName, "prometheus.yml"), "--storage.tsdb.path", Path.Combine(folder.FullName, "data"), "--web.listen-address", server);
             await reader.WhenAsync(static output => output.Contains("ready to receive web requests", StringComparison.Ordinal));

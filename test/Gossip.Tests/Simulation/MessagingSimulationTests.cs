@@ -74,17 +74,7 @@ public sealed class MessagingSimulationTests
     private static async Task<(int ExitCode, string Output)> PlayAsync(int first, int seeds, string? bug = null)
     {
         string[] arguments = ["exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Simulation.dll"), "messages", $"{first}", $"{seeds}"];
-        using var process = Process.Start(new ProcessStartInfo("dotnet", bug is null ? arguments : [.. arguments, bug]) { RedirectStandardOutput = true })!;
-        try
-        {
-            var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-            await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-            return (process.ExitCode, output);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill();
-            throw;
-        }
+        var (exitCode, output, _) = await TestProcess.RunAsync(new ProcessStartInfo("dotnet", bug is null ? arguments : [.. arguments, bug]), patience: Timeout.InfiniteTimeSpan);
+        return (exitCode, output);
     }
 }

@@ -1,6 +1,6 @@
 using System.Net;
 using Gossip;
-using Gossip.Tests.Hosting;
+using Gossip.Tests.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Samples;
@@ -20,7 +20,7 @@ public sealed class SiloClockTests
     {
         var ports = FreePorts.Find(2);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<TimeProvider>(new StandingClock());
+        builder.Services.AddSingleton<TimeProvider>(new TestClock());
         builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1])
             .UseGossipClustering(static (GossipClusteringOptions options) => options.Profile = GossipProfile.Local));
         using var host = builder.Build();

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
+using Gossip.Tests;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
@@ -11,35 +12,24 @@ internal sealed class Pod : IAsyncDisposable
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1); // the default of timeoutSeconds
 
     private readonly Manifest _manifest;
-    private readonly Process _process;
+    private readonly TestProcess _process;
     private readonly HttpClient _http;
     private readonly CancellationTokenSource _ending = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Action<string> _log;
     private readonly Task _probing;
 
     public Pod(Manifest manifest, string name, string address, string program, IReadOnlyDictionary<string, string> environment, Action<string> log)
     {
-        (_manifest, Name, Address, _log) = (manifest, name, address, log);
+        (_manifest, Name, Address) = (manifest, name, address);
         _http = new HttpClient { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://{address}:{manifest.Readiness.Port}")), Timeout = ProbeTimeout };
-        var start = new ProcessStartInfo("dotnet", ["exec", program])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = Path.GetDirectoryName(program), // as in its image
-        };
+        var start = new ProcessStartInfo("dotnet", ["exec", program]) { WorkingDirectory = Path.GetDirectoryName(program) }; // as in its image
         start.Environment["ASPNETCORE_URLS"] = $"{_http.BaseAddress}";
         foreach (var (variable, value) in environment)
         {
             start.Environment[variable] = value;
         }
 
-        _process = new Process { StartInfo = start };
-        _process.OutputDataReceived += Note;
-        _process.ErrorDataReceived += Note;
-        _process.Start();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = TestProcess.Start(start, line => log($"{name} {line}"));
         _probing = Task.Run(ProbeAsync);
     }
 
@@ -71,17 +61,12 @@ internal sealed class Pod : IAsyncDisposable
     public async Task StopAsync()
     {
         await EndProbesAsync();
-        using (var signal = Process.Start("sh", ["-c", string.Create(CultureInfo.InvariantCulture, $"kill -TERM {_process.Id}")]))
-        {
-            await signal.WaitForExitAsync();
-        }
-
-        using var grace = new CancellationTokenSource(Grace);
+        _process.Signal("TERM");
         try
         {
-            await _process.WaitForExitAsync(grace.Token);
+            await _process.WaitForExitAsync(Grace);
         }
-        catch (OperationCanceledException)
+        catch (TimeoutException)
         {
             Failure ??= "The process did not end in time, and was killed.";
             await KillAsync();
@@ -98,13 +83,9 @@ internal sealed class Pod : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited)
-        {
-            await KillAsync();
-        }
-
+        await EndProbesAsync();
+        await _process.DisposeAsync();
         _http.Dispose();
-        _process.Dispose();
         _ending.Dispose();
     }
 
@@ -180,6 +161,4 @@ internal sealed class Pod : IAsyncDisposable
         Failure ??= reason;
         _ready.TrySetException(new InvalidOperationException(reason));
     }
-
-    private void Note(object sender, DataReceivedEventArgs line) => _log($"{Name} {line.Data}");
 }

@@ -23,7 +23,7 @@ public abstract class HardshipStory : IAsyncLifetime
     /// <summary>The time for gossip to find a node dead, and for a coordinator to give up on a spare node that it cannot reach.</summary>
     private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(10 + 15);
 
-    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-hardship-");
+    private readonly LocalCluster _cluster = new() { StopsAtOnce = true };
     private readonly List<NodeProcess> _nodes = [];
     private GossipNode _observer = null!;
 
@@ -123,13 +123,8 @@ public abstract class HardshipStory : IAsyncLifetime
 
     public virtual async ValueTask DisposeAsync()
     {
-        _nodes.ForEach(static node => node.Dispose());
-        if (_observer is not null)
-        {
-            await _observer.StopAsync(new CancellationToken(canceled: true));
-        }
-
-        _directory.Delete(recursive: true);
+        await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
+        await _cluster.DisposeAsync();
         GC.SuppressFinalize(this);
     }
 
@@ -156,9 +151,9 @@ public abstract class HardshipStory : IAsyncLifetime
     {
         Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
         var setup = new NodeSetup(GossipKeys.Generate(), TcpOnly: Links is not null);
-        _observer = await GossipNode.StartAsync(setup.ToOptions(), cancellationToken: Token);
+        _observer = await _cluster.AddAsync(setup.ToOptions());
         setup = setup with { Seed = LocalCluster.Address(_observer), InitialNodes = durable };
-        await AddAsync(durable, i => setup with { Votes = true, Directory = Path.Combine(_directory.FullName, $"{i}") });
+        await AddAsync(durable, i => setup with { Votes = true, Directory = _cluster.DirectoryOf(i) });
         await Awaiting.UntilAsync(async () => (await _observer.GetTableStatusAsync(Token)).Acceptors
             .Count(static voter => voter.State == TableAcceptorState.Serving) == VoterPolicy.SizeFor(durable));
         await AddAsync(spare, _ => setup with { Votes = sparesVote });

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Threading.Channels;
 using Gossip.Tests.Transport;
@@ -9,12 +7,10 @@ using Xunit;
 
 namespace Gossip.Tests.Coordination.Hardship;
 
-/// <summary>A process that runs <see cref="NodeProgram"/>.</summary>
-internal sealed class NodeProcess : IDisposable
+/// <summary>The commands and reports of a process that runs <see cref="NodeProgram"/>.</summary>
+internal sealed class NodeProcess : IAsyncDisposable
 {
-    private static readonly (int Stop, int Continue) Signals = OperatingSystem.IsLinux() ? (19, 18) : (17, 19);
-
-    private readonly Process _process;
+    private readonly TestProcess _process;
     private readonly Channel<string[]> _answers = Channel.CreateUnbounded<string[]>();
     private readonly Channel<string[]> _lockReports = Channel.CreateUnbounded<string[]>();
     private readonly Lock _gate = new();
@@ -24,15 +20,13 @@ internal sealed class NodeProcess : IDisposable
     public NodeProcess(NodeSetup setup, CuttableLinks.Relay? relay)
     {
         (_relay, setup) = (relay, setup with { Relay = relay?.Address });
-        _process = ChildTest.StartWithPipes(typeof(NodeProgram), nameof(NodeProgram.Run), (NodeProgram.Setting, JsonSerializer.Serialize(setup)));
-        _process.OutputDataReceived += (_, line) =>
+        _process = ChildTest.Start(typeof(NodeProgram), nameof(NodeProgram.Run), (NodeProgram.Setting, JsonSerializer.Serialize(setup)), line =>
         {
-            if (line.Data?.IndexOf('@', StringComparison.Ordinal) is int start and >= 0 && line.Data[(start + 1)..].Split(' ') is [_, var word, ..] report)
+            if (line.IndexOf('@', StringComparison.Ordinal) is >= 0 and var start && line[(start + 1)..].Split(' ') is [_, var word, ..] report)
             {
                 (word is "held" or "cancelled" or "ended" ? _lockReports : _answers).Writer.TryWrite(report);
             }
-        };
-        _process.BeginOutputReadLine();
+        });
     }
 
     public NodeId Id { get; private set; }
@@ -49,7 +43,7 @@ internal sealed class NodeProcess : IDisposable
 
     public async Task DoAsync(string command)
     {
-        await _process.StandardInput.WriteLineAsync(command);
+        await _process.WriteLineAsync(command);
         await _answers.NextAsync();
     }
 
@@ -64,9 +58,8 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Stops the node in order, and waits until the process has ended.</summary>
     public async Task StopAsync()
     {
-        await _process.StandardInput.WriteLineAsync("stop");
-        await _process.WaitForExitAsync().InTime();
-        Assert.Equal(0, _process.ExitCode);
+        await _process.WriteLineAsync("stop");
+        Assert.Equal(0, await _process.WaitForExitAsync());
     }
 
     public void Kill() => _process.Kill();
@@ -76,25 +69,14 @@ internal sealed class NodeProcess : IDisposable
 
     public void Resume() => Count(-1);
 
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-    }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int Signal(int process, int signal);
+    public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private void Count(int change)
     {
         lock (_gate)
         {
             _pauses += change;
-            if (!_process.HasExited)
-            {
-                _ = Signal(_process.Id, _pauses > 0 ? Signals.Stop : Signals.Continue);
-            }
+            _process.Signal(_pauses > 0 ? "STOP" : "CONT");
         }
     }
 }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -7,6 +5,7 @@ using Gossip.Discovery;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
+using Samples;
 using Xunit;
 
 namespace Gossip.Tests.Discovery.Dns;
@@ -56,15 +55,9 @@ public sealed class DnsmasqTests
 
     private sealed class Dnsmasq : IAsyncDisposable
     {
-        private readonly Process _process;
+        private TestProcess _process = null!;
 
-        private Dnsmasq(Process process, IPEndPoint endpoint)
-        {
-            _process = process;
-            Endpoint = endpoint;
-        }
-
-        public IPEndPoint Endpoint { get; }
+        public IPEndPoint Endpoint { get; } = new(IPAddress.Loopback, FreePorts.Find(1)[0]);
 
         public DnsSettings Settings => new() { Servers = [Endpoint] };
 
@@ -72,35 +65,15 @@ public sealed class DnsmasqTests
 
         public static async Task<Dnsmasq> StartAsync(string[] records)
         {
-            Skipping.Unless(OperatingSystem.IsLinux(), "dnsmasq is looked for on Linux only.");
-            var port = global::Samples.FreePorts.Find(1)[0];
-            var start = new ProcessStartInfo("dnsmasq") { RedirectStandardError = true, RedirectStandardOutput = true };
+            var server = new Dnsmasq();
             string[] arguments =
             [
-                "--no-daemon", "--conf-file=/dev/null", string.Create(CultureInfo.InvariantCulture, $"--port={port}"), "--listen-address=127.0.0.1", "--bind-interfaces", "--no-resolv", "--no-hosts", "--pid-file",
+                "--no-daemon", "--conf-file=/dev/null", string.Create(CultureInfo.InvariantCulture, $"--port={server.Endpoint.Port}"), "--listen-address=127.0.0.1", "--bind-interfaces", "--no-resolv", "--no-hosts", "--pid-file",
                 "--local=/test/", "--log-facility=/dev/null",
                 .. Environment.IsPrivilegedProcess ? (string[])["--user=root"] : [], .. records,
             ];
-            foreach (var argument in arguments)
+            server._process = await TestProcess.StartServerAsync("dnsmasq-base", "dnsmasq", arguments, async () =>
             {
-                start.ArgumentList.Add(argument);
-            }
-
-            start.Environment["PATH"] += ":/usr/sbin:/sbin";
-            Process? process = null;
-            try
-            {
-                process = Process.Start(start);
-            }
-            catch (Win32Exception)
-            {
-                Skipping.Because("dnsmasq is not installed: apt-get install dnsmasq-base.");
-            }
-
-            var server = new Dnsmasq(process!, new IPEndPoint(IPAddress.Loopback, port));
-            await Awaiting.UntilAsync(async () =>
-            {
-                Assert.False(process!.HasExited, process.HasExited ? await process.StandardError.ReadToEndAsync(Token) : "");
                 try
                 {
                     await server.Client().FindHostAsync("ready.test", Token);
@@ -115,11 +88,6 @@ public sealed class DnsmasqTests
             return server;
         }
 
-        public async ValueTask DisposeAsync()
-        {
-            _process.Kill();
-            await _process.WaitForExitAsync(CancellationToken.None);
-            _process.Dispose();
-        }
+        public ValueTask DisposeAsync() => _process.DisposeAsync();
     }
 }

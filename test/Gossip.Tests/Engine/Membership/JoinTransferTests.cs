@@ -36,7 +36,7 @@ public sealed class JoinTransferTests
         var newcomer = Start('n', maxMetadataBytes, joining: true);
         newcomer.Do((engine, now) => engine.Join(now, TestNodes.Endpoint('a'), 1));
 
-        new EnginePair(a, newcomer).ExchangeStreams();
+        a.ExchangeStreams(newcomer);
 
         Assert.Equal(members + 2, newcomer.Engine.Table.Count);
         Assert.Equal(members + 2, a.Engine.Table.Count);

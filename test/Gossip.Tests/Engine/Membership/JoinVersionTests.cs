@@ -187,7 +187,7 @@ public sealed class JoinVersionTests
     private static EngineEvent Join(EngineHarness newcomer, EngineHarness host)
     {
         newcomer.Do((engine, now) => engine.Join(now, host.Options.Endpoint, Token));
-        new EnginePair(host, newcomer).ExchangeStreams();
+        host.ExchangeStreams(newcomer);
         return newcomer.Events.Single(item => item.Kind == EngineEventKind.JoinSettled);
     }
 }

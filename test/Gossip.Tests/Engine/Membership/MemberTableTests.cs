@@ -21,7 +21,7 @@ public sealed class MemberTableTests
         newcomer.Do((engine, now) => engine.Start(now, joining: true));
         newcomer.Do((engine, now) => engine.Join(now, TestNodes.Endpoint('a'), 1));
 
-        new EnginePair(a, newcomer).ExchangeStreams();
+        a.ExchangeStreams(newcomer);
 
         Assert.Equal(JoinStatus.Full, Assert.Single(newcomer.Events, item => item.Kind == EngineEventKind.JoinSettled).Status);
         Assert.Single(a.Events, item => item.Kind == EngineEventKind.TableFull);
