@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Topics;
@@ -40,7 +41,7 @@ internal sealed class LocalPublications
         _waiting[message] = (publication, done);
         var mode = message.Delivery == Delivery.Reliable ? MessageMode.Reliable : MessageMode.BestEffort;
         if (!_dispatcher.TryEnqueue(
-            new InboundMessage(_placeholderEntry, message, mode, timeout, _host.TimeProvider.GetTimestamp(), answers: null, cancellation: null)))
+            new InboundMessage(_placeholderEntry, message, mode, timeout, _host.TimeProvider.GetTicks(), answers: null, cancellation: null)))
         {
             _waiting.TryRemove(message, out _);
             return Answer.Refused(_dispatcher.GetRefusalReason(_placeholderEntry, message.Size) ?? Refusal.Overloaded);
@@ -80,7 +81,7 @@ internal sealed class LocalPublications
             return;
         }
 
-        if (message.Mode == MessageMode.Reliable && _host.TimeProvider.GetElapsedTime(message.Arrived) >= message.Timeout)
+        if (message.Mode == MessageMode.Reliable && _host.TimeProvider.Since(message.Arrived) >= message.Timeout)
         {
             work.Done.TrySetResult(Answer.Refused(Refusal.Expired));
             return;

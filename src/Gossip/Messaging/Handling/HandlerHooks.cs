@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Messaging;
@@ -15,7 +16,7 @@ internal static class HandlerHooks
         INodeHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run)
     {
         Exception? error = null;
-        var start = time.GetTimestamp();
+        var start = time.GetTicks();
         hooks.Publish(new HandlerStarted(context));
         try
         {
@@ -28,7 +29,7 @@ internal static class HandlerHooks
         }
         finally
         {
-            hooks.Publish(new HandlerEnded(context, time.GetElapsedTime(start), error));
+            hooks.Publish(new HandlerEnded(context, time.Since(start), error));
         }
     }
 }

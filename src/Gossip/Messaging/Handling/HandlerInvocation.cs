@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Messaging;
@@ -180,7 +181,7 @@ internal sealed class HandlerInvocation(
             return Answer.Refused(Refusal.Stopping);
         }
 
-        return message.NeedsAnswer && host.TimeProvider.GetElapsedTime(message.Arrived) >= message.Timeout ? Answer.Refused(Refusal.Expired) : null;
+        return message.NeedsAnswer && host.TimeProvider.Since(message.Arrived) >= message.Timeout ? Answer.Refused(Refusal.Expired) : null;
     }
 
     private async Task RunInstrumentedAsync(InboundMessage message, MessageHandler handler, CancellationToken token)
@@ -247,7 +248,7 @@ internal sealed class HandlerInvocation(
     private async ValueTask<Answer> SendReplyPartsAsync(InboundMessage message, Answer answer, CancellationToken token)
     {
         var list = parts.CreatePartList(answer.Reply);
-        var remaining = message.Timeout - host.TimeProvider.GetElapsedTime(message.Arrived);
+        var remaining = message.Timeout - host.TimeProvider.Since(message.Arrived);
         try
         {
             return await parts.SendAsync(message.Context.Sender, list, answer.Reply.Encoded, remaining, token).ConfigureAwait(false) switch

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -7,15 +9,14 @@ namespace Gossip.Messaging;
 internal sealed class OpenRequests
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<RequestKey, (CancellationTokenSource Source, TimeSpan Deadline)> _open = [];
+    private readonly Dictionary<RequestKey, (CancellationTokenSource Source, long Deadline)> _open = [];
     private readonly TimeProvider _time;
-    private readonly long _startTimestamp;
     private readonly ITimer _timer;
-    private TimeSpan _timerDueAt = TimeSpan.MaxValue;
+    private long _timerDueAt = long.MaxValue;
 
     public OpenRequests(TimeProvider time)
     {
-        (_time, _startTimestamp) = (time, time.GetTimestamp());
+        _time = time;
         _timer = time.CreateTimer(static requests => ((OpenRequests)requests!).Expire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -27,7 +28,7 @@ internal sealed class OpenRequests
     public CancellationTokenSource Open(in RequestKey key, long arrived, TimeSpan timeout)
     {
         var source = new CancellationTokenSource();
-        var deadline = _time.GetElapsedTime(_startTimestamp, arrived) + timeout;
+        var deadline = arrived + timeout.Ticks;
         lock (_gate)
         {
             // A sender that has dropped its state for this node reuses sequence numbers.
@@ -73,8 +74,8 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            CancelUntil(TimeSpan.MaxValue);
-            _timerDueAt = TimeSpan.MinValue; // no deadline is earlier, so the timer is never used again
+            CancelUntil(long.MaxValue);
+            _timerDueAt = long.MinValue; // no deadline is earlier, so the timer is never used again
             _timer.Dispose();
         }
     }
@@ -83,18 +84,18 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            if (_timerDueAt != TimeSpan.MinValue)
+            if (_timerDueAt != long.MinValue)
             {
-                _timerDueAt = TimeSpan.MaxValue;
-                Arm(CancelUntil(_time.GetElapsedTime(_startTimestamp)));
+                _timerDueAt = long.MaxValue;
+                Arm(CancelUntil(_time.GetTicks()));
             }
         }
     }
 
     /// <summary>Cancels the requests whose deadline is at or before <paramref name="time"/>. Returns the earliest remaining deadline.</summary>
-    private TimeSpan CancelUntil(TimeSpan time)
+    private long CancelUntil(long time)
     {
-        var next = TimeSpan.MaxValue;
+        var next = long.MaxValue;
         foreach (var (key, (source, deadline)) in _open)
         {
             if (deadline <= time)
@@ -111,12 +112,12 @@ internal sealed class OpenRequests
         return next;
     }
 
-    private void Arm(TimeSpan deadline)
+    private void Arm(long deadline)
     {
         if (deadline < _timerDueAt)
         {
             _timerDueAt = deadline;
-            _timer.FireAfter(deadline - _time.GetElapsedTime(_startTimestamp));
+            _timer.FireAfter(TimeSpan.FromTicks(deadline - _time.GetTicks()));
         }
     }
 }

@@ -13,28 +13,28 @@ internal sealed class AckRequests(LaneOutbox outbox)
     /// <summary>Whether the next packet must ask for an acknowledgement.</summary>
     public bool MustAsk { get; set; }
 
-    public TimeSpan AskAt { get; private set; } = TimeSpan.MaxValue;
+    public long AskAt { get; private set; } = long.MaxValue;
 
     /// <summary>Asks now, and plans the next request. Returns true when another connection should be tried.</summary>
-    public bool Ask(TimeSpan now)
+    public bool Ask(long now)
     {
-        (MustAsk, AskAt) = (true, now + RetrySchedule.AfterNoAnswer(++_unanswered + 1));
+        (MustAsk, AskAt) = (true, now + RetrySchedule.AfterNoAnswer(++_unanswered + 1).Ticks);
         return _unanswered >= MaxUnanswered;
     }
 
     public void OnArrival() => _unanswered = 0;
 
-    public void OnPacketSent(bool hasFrame, TimeSpan now)
+    public void OnPacketSent(bool hasFrame, long now)
     {
         MustAsk = false;
-        if (hasFrame && AskAt == TimeSpan.MaxValue)
+        if (hasFrame && AskAt == long.MaxValue)
         {
             Restart(now);
         }
     }
 
     /// <summary>Starts waiting for an acknowledgement afresh.</summary>
-    public void Restart(TimeSpan now) => outbox.WakeBy(AskAt = now + RetrySchedule.AfterNoAnswer(1));
+    public void Restart(long now) => outbox.WakeBy(AskAt = now + RetrySchedule.AfterNoAnswer(1).Ticks);
 
-    public void Stop() => AskAt = TimeSpan.MaxValue;
+    public void Stop() => AskAt = long.MaxValue;
 }

@@ -29,11 +29,11 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
     public bool HasDueReceipts => _isDue && !_handled.IsEmpty;
 
     /// <summary>The time at which the host's timer ends the batch, in case the next handler runs for a long time.</summary>
-    public TimeSpan WakeAt { get; private set; } = TimeSpan.MaxValue;
+    public long WakeAt { get; private set; } = long.MaxValue;
 
     /// <summary>Whether <see cref="TryEnd"/> is worth calling. A hint, which a host may read while another thread uses the lane.</summary>
     public bool MayEnd(bool mayDefer) =>
-        Volatile.Read(ref _unsent) is > 0 and var unsent && (!mayDefer || WakeAt == TimeSpan.MaxValue || unsent % AnswersPerClockRead == 1);
+        Volatile.Read(ref _unsent) is > 0 and var unsent && (!mayDefer || WakeAt == long.MaxValue || unsent % AnswersPerClockRead == 1);
 
     public void AddHandled(ulong sequence)
     {
@@ -55,11 +55,11 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
     }
 
     /// <summary>Makes the answers due. With <paramref name="mayDefer"/>, returns false instead while the batch is young.</summary>
-    public bool TryEnd(bool mayDefer, TimeSpan now)
+    public bool TryEnd(bool mayDefer, long now)
     {
-        if (mayDefer && WakeAt == TimeSpan.MaxValue)
+        if (mayDefer && WakeAt == long.MaxValue)
         {
-            outbox.WakeBy(WakeAt = now + Delay);
+            outbox.WakeBy(WakeAt = now + Delay.Ticks);
         }
 
         var isOver = !mayDefer || now >= WakeAt;
@@ -70,11 +70,11 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
     /// <summary>Makes the answers due, if there are any.</summary>
     public void End() => _isDue |= _unsent > 0;
 
-    public void OnTimer(TimeSpan now)
+    public void OnTimer(long now)
     {
         if (now >= WakeAt)
         {
-            (_isDue, WakeAt) = (true, TimeSpan.MaxValue);
+            (_isDue, WakeAt) = (true, long.MaxValue);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
         }
 
         _handled.Clear();
-        (_isDue, WakeAt, _unsent) = (false, TimeSpan.MaxValue, 0);
+        (_isDue, WakeAt, _unsent) = (false, long.MaxValue, 0);
     }
 
     public void DropReceipts() => _handled.Clear();

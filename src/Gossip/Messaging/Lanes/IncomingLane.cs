@@ -43,7 +43,7 @@ internal sealed class IncomingLane(LaneOutbox outbox)
 
     public bool MustAcknowledge { get; private set; }
 
-    public TimeSpan AcknowledgeAt { get; private set; } = TimeSpan.MaxValue;
+    public long AcknowledgeAt { get; private set; } = long.MaxValue;
 
     /// <summary>The fields of the next outgoing header that describe this lane.</summary>
     public LaneHeader Acknowledgement => _refused.Lane == 0
@@ -51,7 +51,7 @@ internal sealed class IncomingLane(LaneOutbox outbox)
         : new LaneHeader { AckedLane = _refused.Lane, Acked = _refused.Frame, IsRefusal = true };
 
     /// <summary>Checks a packet that has <paramref name="size"/> bytes after its header.</summary>
-    public LaneArrival Accept(in LaneHeader header, int size, TimeSpan now)
+    public LaneArrival Accept(in LaneHeader header, int size, long now)
     {
         if (header.Lane < _id || (header.Lane > _id && header.IsEstablished))
         {
@@ -76,7 +76,7 @@ internal sealed class IncomingLane(LaneOutbox outbox)
         if (arrival == LaneArrival.Next)
         {
             _receivedUpTo++;
-            outbox.WakeBy(AcknowledgeAt = AcknowledgeAt == TimeSpan.MaxValue ? now + AcknowledgementDelay : AcknowledgeAt);
+            outbox.WakeBy(AcknowledgeAt = AcknowledgeAt == long.MaxValue ? now + AcknowledgementDelay.Ticks : AcknowledgeAt);
         }
 
         return arrival;
@@ -85,13 +85,13 @@ internal sealed class IncomingLane(LaneOutbox outbox)
     /// <summary>Counts reliable messages that this node has finished with, whatever their outcome. The sender uses the count for flow control.</summary>
     public void Finish(ulong messages) => _finished += messages;
 
-    public void OnTimer(TimeSpan now)
+    public void OnTimer(long now)
     {
         if (now >= AcknowledgeAt)
         {
-            (MustAcknowledge, AcknowledgeAt) = (true, TimeSpan.MaxValue);
+            (MustAcknowledge, AcknowledgeAt) = (true, long.MaxValue);
         }
     }
 
-    public void OnAcknowledgementSent() => (MustAcknowledge, _refused, _unacknowledgedBytes, AcknowledgeAt) = (false, default, 0, TimeSpan.MaxValue);
+    public void OnAcknowledgementSent() => (MustAcknowledge, _refused, _unacknowledgedBytes, AcknowledgeAt) = (false, default, 0, long.MaxValue);
 }

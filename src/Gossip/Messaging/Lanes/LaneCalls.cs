@@ -18,7 +18,7 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     private ulong _lastPosted; // the sequence number of the latest PostedCall
 
     /// <summary>No call times out before this time.</summary>
-    public TimeSpan EarliestDeadline { get; private set; } = TimeSpan.MaxValue;
+    public long EarliestDeadline { get; private set; } = long.MaxValue;
 
     /// <summary>The number of messages and requests that wait for their outcome.</summary>
     public int Count => _started.All.Sum(static call => call.Unanswered) + _waiting.Count;
@@ -33,7 +33,7 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     /// <summary>Starts a call. If a limit is reached, queues or refuses the call instead, and returns false.</summary>
     public bool Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, LaneTime time)
     {
-        call.Deadline = time.Now + call.Timeout;
+        call.Deadline = time.Now + call.Timeout.Ticks;
         var hasSlot = _waiting.Last is not { Value.HasSlot: false } && context.TryAcquireSlot();
         if (hasSlot && (call.Mode == MessageMode.Request || (_waiting.Count == 0 && window.HasSpace)))
         {
@@ -67,11 +67,11 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
             return false;
         }
 
-        var (number, deadline) = (lane.Add(message, MessageMode.Reliable, time), time.Now + timeout);
+        var (number, deadline) = (lane.Add(message, MessageMode.Reliable, time), time.Now + timeout.Ticks);
         window.OnSent();
         context.Counters.CountSent();
         if (_started.Find(_lastPosted) is { Length: < CallRing.MaxLength } last && last.Number + (ulong)last.Length == number
-            && lane.IsInLastFrame(last.Number) && (deadline - last.Deadline).Ticks is >= 0 and < SharedDeadlineTicks)
+            && lane.IsInLastFrame(last.Number) && deadline - last.Deadline is >= 0 and < SharedDeadlineTicks)
         {
             last.Length++;
             last.Unanswered++;
@@ -148,7 +148,7 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     }
 
     /// <summary>Ends the calls that have timed out. <paramref name="hasFailures"/> is whether the latest transmission failed.</summary>
-    public void Expire(TimeSpan now, bool hasFailures)
+    public void Expire(long now, bool hasFailures)
     {
         EndStarted(Withdraw, call => call.Deadline > now ? null
             : lane.Find(call.Number) is { IsKnownUndelivered: true } frame && (frame.Attempts > 0 || hasFailures) ? Answer.NoConnectionWithin(call.Timeout)
@@ -159,7 +159,7 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
         }
 
         var calls = _started.All.Concat(_waiting.Select(static waiting => waiting.Call));
-        EarliestDeadline = calls.Select(static call => call.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        EarliestDeadline = calls.Select(static call => call.Deadline).DefaultIfEmpty(long.MaxValue).Min();
     }
 
     /// <summary>Ends the calls with <see cref="PendingCall.FailsFast"/> that have certainly not reached the network.</summary>

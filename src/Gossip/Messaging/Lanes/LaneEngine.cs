@@ -28,7 +28,7 @@ internal sealed class LaneEngine
     private readonly AckRequests _ackRequests;
     private readonly byte[] _headers = new byte[LaneFrame.HeaderRoom];
     private Answer? _closeReason;
-    private TimeSpan _lastUsedAt;
+    private long _lastUsedAt;
     private bool _isTransmitting; // the host was asked to send, and has not finished
 
     public LaneEngine(LaneContext context, NodeInstance target)
@@ -49,7 +49,7 @@ internal sealed class LaneEngine
     public AnswerBatch Answers { get; }
 
     /// <summary>The time of the last packet or call. Null while a call awaits its outcome or a transmission is in progress.</summary>
-    public TimeSpan? IdleSince => Calls.IsEmpty && !_isTransmitting ? _lastUsedAt : null;
+    public long? IdleSince => Calls.IsEmpty && !_isTransmitting ? _lastUsedAt : null;
 
     /// <inheritdoc cref="LaneCalls.HasRoomToPost"/>
     public bool HasRoomToPost => !IsClosed && Calls.HasRoomToPost;
@@ -142,7 +142,7 @@ internal sealed class LaneEngine
     /// Handles the header of a packet that has <paramref name="size"/> more bytes. Returns true when the host must handle those bytes, because they are the
     /// next frame. In any case, the host then calls <see cref="OnPacketRead"/>.
     /// </summary>
-    public bool OnHeader(in LaneHeader header, int size, TimeSpan now)
+    public bool OnHeader(in LaneHeader header, int size, long now)
     {
         if (IsClosed || header.RefusesTarget)
         {
@@ -193,7 +193,7 @@ internal sealed class LaneEngine
     }
 
     /// <summary>Sends the recorded answers. With <paramref name="mayDefer"/>, they may wait briefly for more.</summary>
-    public void SendAnswers(bool mayDefer, TimeSpan now)
+    public void SendAnswers(bool mayDefer, long now)
     {
         if (Answers.TryEnd(mayDefer, now))
         {
@@ -202,7 +202,7 @@ internal sealed class LaneEngine
     }
 
     /// <summary>Resends the answers that the other node has not acknowledged, because this node is stopping.</summary>
-    public void ResendAnswers(TimeSpan now)
+    public void ResendAnswers(long now)
     {
         if (_out.HasFramesInFlight && _out.HasAnswers)
         {
@@ -215,7 +215,7 @@ internal sealed class LaneEngine
     // The network and the timer.
 
     /// <summary>Takes the next packet to send. If it has a frame, call <see cref="LaneFrame.EndSending"/> afterwards.</summary>
-    public bool TryTakePacket(in PacketHeader header, TimeSpan now, out LanePacket packet)
+    public bool TryTakePacket(in PacketHeader header, long now, out LanePacket packet)
     {
         packet = default;
         if (IsClosed)
@@ -247,10 +247,10 @@ internal sealed class LaneEngine
     public ReadOnlyMemory<byte> WriteProbe(in PacketHeader header) => WriteHeaders(header, frame: null, stamp: 0);
 
     /// <summary>Returns true when the host must take more packets. Otherwise the engine asks again when it has some.</summary>
-    public bool EndTransmission(TimeSpan now) => _isTransmitting = HasWork(now);
+    public bool EndTransmission(long now) => _isTransmitting = HasWork(now);
 
     /// <summary>Handles a packet that did not reach the network. Returns false when that failure was already known from another packet.</summary>
-    public bool OnFailure(ulong stamp, TimeSpan now)
+    public bool OnFailure(ulong stamp, long now)
     {
         var isNew = !IsClosed && _out.OnFailure(stamp);
         if (isNew)
@@ -271,7 +271,7 @@ internal sealed class LaneEngine
     }
 
     /// <summary>Handles the loss of the connection, on which packets in flight may have been lost.</summary>
-    public void OnDisconnected(TimeSpan now)
+    public void OnDisconnected(long now)
     {
         _ackRequests.MustAsk = _out.HasFramesInFlight;
         RequestTransmission(LaneUrgency.Deferred, now);
@@ -280,7 +280,7 @@ internal sealed class LaneEngine
     /// <summary>Runs the due deadlines and delays. Returns true when the other node is silent, so that the host should try another connection.</summary>
     public bool OnTimer(LaneTime time)
     {
-        Outbox.WakeAt = TimeSpan.MaxValue;
+        Outbox.WakeAt = long.MaxValue;
         if (IsClosed)
         {
             return false;
@@ -310,11 +310,11 @@ internal sealed class LaneEngine
         Outbox.WakeBy(_in.AcknowledgeAt);
         Outbox.WakeBy(Answers.WakeAt);
         Outbox.WakeBy(_ackRequests.AskAt);
-        Outbox.WakeBy(_out.HasUnsent && _backoff.ResumeAt > now ? _backoff.ResumeAt : TimeSpan.MaxValue);
+        Outbox.WakeBy(_out.HasUnsent && _backoff.ResumeAt > now ? _backoff.ResumeAt : long.MaxValue);
         return isSilent;
     }
 
-    private bool RequestAcknowledgement(TimeSpan now)
+    private bool RequestAcknowledgement(long now)
     {
         if (!AwaitsAcknowledgement)
         {
@@ -326,7 +326,7 @@ internal sealed class LaneEngine
         return _ackRequests.Ask(now);
     }
 
-    private void OnAcknowledged(in LaneHeader header, TimeSpan now)
+    private void OnAcknowledged(in LaneHeader header, long now)
     {
         if (header.IsRefusal)
         {
@@ -366,11 +366,11 @@ internal sealed class LaneEngine
         _ackRequests.Stop();
     }
 
-    private bool HasWork(TimeSpan now) =>
+    private bool HasWork(long now) =>
         !IsClosed && (_in.MustAcknowledge || _ackRequests.MustAsk || Answers.HasDueReceipts || (now >= _backoff.ResumeAt && _out.HasNext));
 
     /// <summary>Asks the host to send, unless it is already doing so or there is nothing to send.</summary>
-    private void RequestTransmission(LaneUrgency urgency, TimeSpan now)
+    private void RequestTransmission(LaneUrgency urgency, long now)
     {
         if (!_isTransmitting && HasWork(now))
         {

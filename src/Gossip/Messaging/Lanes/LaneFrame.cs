@@ -54,7 +54,7 @@ internal sealed class LaneFrame(int size)
     public ulong Created { get; set; }
 
     /// <summary>The time at which the first message or request was added, on the monotonic clock.</summary>
-    public TimeSpan Opened { get; set; }
+    public long Opened { get; set; }
 
     /// <summary>The stamp of the frame's latest transmission. Each transmission on a lane gets a new, higher stamp.</summary>
     public ulong Stamp { get; set; }

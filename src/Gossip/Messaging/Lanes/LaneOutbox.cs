@@ -43,9 +43,9 @@ internal sealed class LaneOutbox
     public ref LaneEffects Effects => ref _effects;
 
     /// <summary>The time at which the host must call <see cref="LaneEngine.OnTimer"/>. Only that call makes it later.</summary>
-    public TimeSpan WakeAt { get; set; } = TimeSpan.MaxValue;
+    public long WakeAt { get; set; } = long.MaxValue;
 
-    public void WakeBy(TimeSpan due)
+    public void WakeBy(long due)
     {
         if (due < WakeAt)
         {

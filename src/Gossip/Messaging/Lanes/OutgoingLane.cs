@@ -64,7 +64,7 @@ internal sealed class OutgoingLane(ulong id)
         {
             (frame.FirstCall, frame.Opened, frame.Created) = (_lastCall + 1, time.Now, (ulong)time.UtcTicks);
         }
-        else if (time.Now - frame.Opened >= TimeSpan.FromMilliseconds(1))
+        else if (time.Now - frame.Opened >= TimeSpan.TicksPerMillisecond)
         {
             created = (ulong)time.UtcTicks;
         }

@@ -17,7 +17,7 @@ internal abstract class PendingCall
     public TimeSpan Timeout { get; protected set; }
 
     /// <summary>The time at which the call times out, on the monotonic clock.</summary>
-    public TimeSpan Deadline { get; set; }
+    public long Deadline { get; set; }
 
     /// <summary>Whether the call fails after a few failed attempts to connect, because its sender can try another target.</summary>
     public bool FailsFast { get; protected set; }

@@ -1,10 +1,12 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>A reliable message or a request to one target, with the timer for its retries and its timeout. Guarded by the lock of its sender.</summary>
 internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnlyMemory<byte> body, TimeSpan timeout, TimeProvider time)
 {
     private readonly TaskCompletionSource<Answer> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly long _started = time.GetTimestamp();
+    private readonly long _started = time.GetTicks();
     private ITimer? _timer;
     private TimeSpan _retryAt = TimeSpan.MaxValue;
 
@@ -48,7 +50,7 @@ internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnly
         : Attempts > 0 && Failures >= Attempts ? Answer.NoConnectionWithin(timeout)
         : Answer.NoneWithin(timeout);
 
-    private TimeSpan Elapsed => time.GetElapsedTime(_started);
+    private TimeSpan Elapsed => time.Since(_started);
 
     public void StartTimer(Action onDue) => _timer = time.CreateTimer(_ => onDue(), null, timeout, Timeout.InfiniteTimeSpan);
 

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>Sends one of the library's internal requests to a node, and returns the outcome.</summary>
@@ -41,7 +43,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
     /// </summary>
     public async Task<Answer?> SendAsync(NodeInstance to, PartList list, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var start = time.GetTimestamp();
+        var start = time.GetTicks();
         Answer? failure = null;
         var next = 0;
         await Task.WhenAll(Enumerable.Range(0, Math.Min(MaxPartsInFlight, list.Count)).Select(_ => RunWorkerAsync())).ConfigureAwait(false);
@@ -66,7 +68,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
         Answer? last = null;
         for (var attempts = 1; ; attempts++)
         {
-            var remaining = timeout - time.GetElapsedTime(start);
+            var remaining = timeout - time.Since(start);
             if (remaining <= TimeSpan.Zero)
             {
                 return last is { Outcome: SendOutcome.Unreachable } ? last
@@ -104,7 +106,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
 
             // Recompute the remaining time after the attempt, because the delay must not exceed it.
             var delay = RetrySchedule.AfterFailure(attempts);
-            remaining = timeout - time.GetElapsedTime(start);
+            remaining = timeout - time.Since(start);
             if (remaining > TimeSpan.Zero)
             {
                 await Task.Delay((delay < remaining ? delay : remaining) + TimerResolution, time, cancellationToken).ConfigureAwait(false);

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -71,7 +73,7 @@ internal sealed class PartStore
             var key = (context.Sender, id);
             var known = _partialMessages.TryGetValue(key, out var message);
             message ??= new PartialMessage(++_lastMessageNumber);
-            message.LastPartTimestamp = _time.GetTimestamp();
+            message.LastPartAt = _time.GetTicks();
             if (!message.Parts.ContainsKey(index) && !HasRoomFor(message))
             {
                 throw new AnswerException(Answer.Refused(Refusal.Overloaded));
@@ -151,7 +153,7 @@ internal sealed class PartStore
     {
         lock (_gate)
         {
-            foreach (var (key, message) in _partialMessages.Where(entry => _time.GetElapsedTime(entry.Value.LastPartTimestamp) >= RetentionTime).ToArray())
+            foreach (var (key, message) in _partialMessages.Where(entry => _time.Since(entry.Value.LastPartAt) >= RetentionTime).ToArray())
             {
                 Remove(key, message);
             }
@@ -186,6 +188,6 @@ internal sealed class PartStore
 
         public Dictionary<int, ReadOnlyMemory<byte>> Parts { get; } = [];
 
-        public long LastPartTimestamp { get; set; }
+        public long LastPartAt { get; set; }
     }
 }

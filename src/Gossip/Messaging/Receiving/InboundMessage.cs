@@ -23,7 +23,7 @@ internal readonly struct InboundMessage(
     /// <summary>The time for which the sender waits for an answer, measured from <see cref="Arrived"/>.</summary>
     public TimeSpan Timeout { get; } = timeout;
 
-    /// <summary>The timestamp at which the message arrived.</summary>
+    /// <summary>The monotonic ticks at which the message arrived.</summary>
     public long Arrived { get; } = arrived;
 
     /// <summary>The return path for the acknowledgement or reply. Null for a best-effort message, which is not answered.</summary>

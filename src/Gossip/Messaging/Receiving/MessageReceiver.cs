@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -22,7 +23,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetTimestamp(), connection, Answers: null, host.View.IsGone(header.Sender));
+        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetTicks(), connection, Answers: null, host.View.IsGone(header.Sender));
         var body = packet[PacketHeader.Size..];
         var reader = new WireReader(body);
         while (reader.Next())
@@ -60,7 +61,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        Accept(new MessageOrigin(origin, host.TimeProvider.GetTimestamp(), Connection: null, Answers: null), envelope, SequenceSpace.Broadcast);
+        Accept(new MessageOrigin(origin, host.TimeProvider.GetTicks(), Connection: null, Answers: null), envelope, SequenceSpace.Broadcast);
     }
 
     private void OnDatagram(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Messaging;
@@ -165,12 +166,12 @@ internal sealed class MessageSender(
     public async Task<(NodeInstance Target, Answer Answer)> RequestWithRetryAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
-        var start = host.TimeProvider.GetTimestamp();
+        var start = host.TimeProvider.GetTicks();
         for (var (attempts, remaining) = (1, options.Timeout); ; attempts++)
         {
             var (target, answer) = await RequestAsync(to, type, payload, options with { Timeout = remaining }, cancellationToken).ConfigureAwait(false);
             var delay = RetrySchedule.AfterFailure(attempts);
-            remaining = options.Timeout - host.TimeProvider.GetElapsedTime(start) - delay;
+            remaining = options.Timeout - host.TimeProvider.Since(start) - delay;
             if (answer.Outcome is not (SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left) || Refusal.IsUnknownEncoding(answer.Error)
                 || to == host.Self.Id || remaining <= TimeSpan.Zero)
             {
@@ -299,9 +300,9 @@ internal sealed class MessageSender(
             return (list, timeout, null);
         }
 
-        var start = host.TimeProvider.GetTimestamp();
+        var start = host.TimeProvider.GetTicks();
         var failure = await parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
-        var remaining = timeout - host.TimeProvider.GetElapsedTime(start);
+        var remaining = timeout - host.TimeProvider.Since(start);
         return (list, remaining, failure
             ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
     }

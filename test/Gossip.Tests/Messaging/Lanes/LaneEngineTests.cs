@@ -120,7 +120,7 @@ public sealed class LaneEngineTests
     {
         private readonly World _world;
         private readonly int _index;
-        private TimeSpan _timerDueAt = TimeSpan.MaxValue;
+        private long _timerDueAt = long.MaxValue;
         private int _unfinished;
 
         public Side(World world, int index, MessagingOptions options)
@@ -146,7 +146,9 @@ public sealed class LaneEngineTests
         /// <summary>The most messages that had arrived and were not handled.</summary>
         public int MostUnfinished { get; private set; }
 
-        private LaneTime Time => new(_world.Now, DateTime.UnixEpoch.Ticks + _world.Now.Ticks);
+        private long Now => _world.Now.Ticks;
+
+        private LaneTime Time => new(Now, DateTime.UnixEpoch.Ticks + Now);
 
         public void BeginCall()
         {
@@ -166,7 +168,7 @@ public sealed class LaneEngineTests
             var reader = new WireReader(packet.AsSpan(PacketHeader.Size));
             Assert.True(reader.Next());
             Assert.True(LaneHeader.TryRead(reader.Bytes, out var header));
-            var isNext = Lane.OnHeader(header, packet.Length - PacketHeader.Size - reader.Position, _world.Now);
+            var isNext = Lane.OnHeader(header, packet.Length - PacketHeader.Size - reader.Position, Now);
             var (number, skipped) = (header.FirstCall, isNext ? (ulong)header.Skipped : 0);
             List<PendingCall> ended = [];
             while (isNext && reader.Next())
@@ -213,7 +215,7 @@ public sealed class LaneEngineTests
                     Lane.AddAnswer(mode, sequence, new Answer(SendOutcome.Handled, Reply: MessagePayload.FromText("yes")));
                 }
 
-                Lane.SendAnswers(mayDefer: _world.Random.Next(2) == 0, _world.Now);
+                Lane.SendAnswers(mayDefer: _world.Random.Next(2) == 0, Now);
             }));
         }
 
@@ -231,7 +233,7 @@ public sealed class LaneEngineTests
             if (Lane.Outbox.WakeAt < _timerDueAt)
             {
                 var due = _timerDueAt = Lane.Outbox.WakeAt;
-                _world.After(due > _world.Now ? due - _world.Now : default, () => OnTimer(due));
+                _world.After(TimeSpan.FromTicks(Math.Max(0, due - Now)), () => OnTimer(due));
             }
 
             if (effects.Transmit != LaneUrgency.None)
@@ -246,11 +248,11 @@ public sealed class LaneEngineTests
             }
         }
 
-        private void OnTimer(TimeSpan due)
+        private void OnTimer(long due)
         {
             if (due == _timerDueAt) // otherwise the timer was set again
             {
-                _timerDueAt = TimeSpan.MaxValue;
+                _timerDueAt = long.MaxValue;
                 Do(() => Lane.OnTimer(Time));
             }
         }
@@ -259,17 +261,17 @@ public sealed class LaneEngineTests
         {
             do
             {
-                while (Lane.TryTakePacket(default, _world.Now, out var packet))
+                while (Lane.TryTakePacket(default, Now, out var packet))
                 {
                     var isQueued = _world.TryCarry(packet.Bytes.ToArray(), Other);
                     packet.Frame?.EndSending();
                     if (!isQueued)
                     {
-                        Lane.OnFailure(packet.Stamp, _world.Now);
+                        Lane.OnFailure(packet.Stamp, Now);
                     }
                 }
             }
-            while (Lane.EndTransmission(_world.Now));
+            while (Lane.EndTransmission(Now));
         }
     }
 

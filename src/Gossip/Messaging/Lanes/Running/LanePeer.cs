@@ -22,8 +22,8 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
     private readonly LaneReader _reader;
     private readonly LaneSendPool _sends;
     private readonly ITimer _timer;
-    private TimeSpan _timerDueAt = TimeSpan.MaxValue;
-    private (TimeSpan ValidUntil, long Offset) _wallClock;
+    private long _timerDueAt = long.MaxValue;
+    private (long ValidUntil, long Offset) _wallClock = (long.MinValue, 0);
     private bool _isStarved; // this peer is queued in the LaneTable, because a call is waiting for a MaxPending slot
     private bool _isDeferred; // the transmission is waiting for a pool thread
 
@@ -45,7 +45,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
     public DatagramOutbox Datagrams { get; }
 
     /// <inheritdoc cref="LaneEngine.IdleSince"/>
-    public TimeSpan? IdleSince => Read(static lane => lane.IdleSince);
+    public long? IdleSince => Read(static lane => lane.IdleSince);
 
     /// <inheritdoc cref="LaneCalls.Count"/>
     public int Count => Read(static lane => lane.Calls.Count);
@@ -206,15 +206,14 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
         RecordFailure(stamp);
     }
 
-    /// <summary>Handles a closed connection, which may belong to another node.</summary>
-    public void OnDisconnected(ITransportConnection connection)
+    public bool Uses(ITransportConnection connection) => _route.Uses(connection);
+
+    /// <summary>Handles the end of a connection that this peer <see cref="Uses"/>.</summary>
+    public void OnDisconnected()
     {
         using var turn = BeginTurn();
-        if (_route.Uses(connection))
-        {
-            _route.ForgetConnections();
-            _lane.OnDisconnected(_table.Now);
-        }
+        _route.ForgetConnections();
+        _lane.OnDisconnected(_table.Now);
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -228,7 +227,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
     private void OnTimer()
     {
         using var turn = BeginTurn();
-        _timerDueAt = TimeSpan.MaxValue;
+        _timerDueAt = long.MaxValue;
         if (_lane.OnTimer(ReadTime()))
         {
             _route.ForgetConnections();
@@ -356,10 +355,10 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
         var now = _table.Now;
         if (now >= _wallClock.ValidUntil)
         {
-            _wallClock = (now + WallClockInterval, _table.Host.TimeProvider.GetUtcNow().UtcTicks - now.Ticks);
+            _wallClock = (now + WallClockInterval.Ticks, _table.Host.TimeProvider.GetUtcNow().UtcTicks - now);
         }
 
-        return new LaneTime(now, now.Ticks + _wallClock.Offset);
+        return new LaneTime(now, now + _wallClock.Offset);
     }
 
     private void RecordFailure(ulong stamp)
@@ -375,7 +374,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
         if (_lane.Outbox.WakeAt < _timerDueAt)
         {
             _timerDueAt = _lane.Outbox.WakeAt;
-            _timer.FireAfter(_timerDueAt - _table.Now);
+            _timer.FireAfter(TimeSpan.FromTicks(_timerDueAt - _table.Now));
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
     private ITransportConnection? _inbound; // the connection on which the other node's latest packet arrived
     private ITransportConnection? _connectionToFlush;
     private NodeEndpoint _endpointToFlush;
-    private TimeSpan _directProbeAt;
+    private long _directProbeAt = long.MinValue;
 
     public bool IsRelayed => _current is RelayedConnection;
 
@@ -37,10 +37,10 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
     public void ForgetConnections() => _current = _inbound = null;
 
     /// <summary>Whether it is time to try the direct path again. Returns true once per interval.</summary>
-    public bool TryBeginDirectProbe(TimeSpan now)
+    public bool TryBeginDirectProbe(long now)
     {
         var isDue = now >= _directProbeAt;
-        _directProbeAt = isDue ? now + DirectProbeInterval : _directProbeAt;
+        _directProbeAt = isDue ? now + DirectProbeInterval.Ticks : _directProbeAt;
         return isDue;
     }
 

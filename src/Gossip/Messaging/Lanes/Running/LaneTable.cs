@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -19,7 +20,6 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
 
     private readonly ConcurrentDictionary<NodeId, LanePeer> _peers = new();
     private readonly ConcurrentQueue<LanePeer> _starved = new(); // peers with calls that are waiting for a slot
-    private readonly long _startTimestamp = host.TimeProvider.GetTimestamp();
     private readonly Lock _gate = new(); // taken to add or remove a peer
     private Answer? _closeReason;
     private int _isServingStarved;
@@ -31,8 +31,7 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
 
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
-    /// <summary>The time since the table was created. It never goes back.</summary>
-    public TimeSpan Now => host.TimeProvider.GetElapsedTime(_startTimestamp);
+    public long Now => host.TimeProvider.GetTicks();
 
     /// <summary>The number of calls that wait for their outcome.</summary>
     public int Count => _peers.Values.Sum(static peer => peer.Count);
@@ -86,13 +85,7 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         }
     }
 
-    public void OnDisconnected(ITransportConnection connection)
-    {
-        foreach (var (_, peer) in _peers)
-        {
-            peer.OnDisconnected(connection);
-        }
-    }
+    public void OnDisconnected(ITransportConnection connection) => ForEach(peer => peer.Uses(connection), static peer => peer.OnDisconnected());
 
     /// <summary>
     /// Ends the calls to members that left, died or restarted. The peer of a member that left or died is kept, so that resent frames are still recognized as
@@ -100,23 +93,8 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     /// </summary>
     public void OnViewChanged(ClusterView view)
     {
-        foreach (var (id, peer) in _peers)
-        {
-            if (view.Find(id) is not { } member)
-            {
-                continue;
-            }
-
-            if (member.Instance != peer.Instance && member.Instance.Generation > peer.Instance.Generation)
-            {
-                Remove(peer);
-            }
-            else if (!member.IsPresent)
-            {
-                peer.Abandon();
-            }
-        }
-
+        ForEach(peer => view.Find(peer.Instance.Id)?.Instance.Generation > peer.Instance.Generation, Remove);
+        ForEach(peer => view.Find(peer.Instance.Id) is { IsPresent: false }, static peer => peer.Abandon());
         _ = TryMakeRoomForNonMember(); // members that were removed from the view count towards MaxNonMemberPeers
     }
 
@@ -137,25 +115,16 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     /// Completes when the threads that read from the network have finished their current packets, including inline handlers. Taking each peer's reader lock
     /// once avoids having to count the packets in progress.
     /// </summary>
-    public Task WhenReadersFinished() => Task.Run(() =>
-    {
-        foreach (var (_, peer) in _peers)
-        {
-            peer.WaitForReader();
-        }
-    });
+    public Task WhenReadersFinished() => Task.Run(() => ForEach(static _ => true, static peer => peer.WaitForReader()));
 
     /// <summary>
     /// Resends the unacknowledged answers, and flushes the batched best-effort messages. Called at shutdown, because the node cannot send them later.
     /// </summary>
-    public void SendRemaining()
+    public void SendRemaining() => ForEach(static _ => true, static peer =>
     {
-        foreach (var (_, peer) in _peers)
-        {
-            peer.ResendAnswers();
-            peer.Datagrams.Flush();
-        }
-    }
+        peer.ResendAnswers();
+        peer.Datagrams.Flush();
+    });
 
     /// <summary>Ends all calls as timed out, and accepts no more.</summary>
     public void Close()
@@ -165,10 +134,7 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
             _closeReason = Answer.Stopped;
         }
 
-        foreach (var (_, peer) in _peers)
-        {
-            peer.Close(_closeReason);
-        }
+        ForEach(static _ => true, peer => peer.Close(_closeReason));
     }
 
     public ITimer CreateTimer(TimerCallback callback, object state)
@@ -203,6 +169,15 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         if (Volatile.Read(ref _idle) is not null)
         {
             SignalWhenIdle();
+        }
+    }
+
+    /// <summary>Visits peers in the order of their ids. The dictionary has another order in each process, so a simulated run would not repeat.</summary>
+    private void ForEach(Func<LanePeer, bool> condition, Action<LanePeer> visit)
+    {
+        foreach (var peer in _peers.Select(static pair => pair.Value).Where(condition).OrderBy(static peer => peer.Instance.Id))
+        {
+            visit(peer);
         }
     }
 
