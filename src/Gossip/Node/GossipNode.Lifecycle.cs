@@ -139,7 +139,7 @@ public sealed partial class GossipNode
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         Messages.ExcludeCurrentHandlerFromDrain();
-        Streams.ExcludeCaller();
+        Streams.Handlers.ExcludeCaller();
 
         // Cancels any start, join or leave that is in progress.
         await _stopping.CancelAsync().ConfigureAwait(false);
@@ -249,7 +249,7 @@ public sealed partial class GossipNode
         var random = new SeededRandom(RandomSeed);
         var runtime = NodeSetup.CreateRuntime(_options, storedId, plan, Keys, random, _context);
         runtime.Pump.Failed += error => _ = Task.Run(() => StopAsync(), CancellationToken.None);
-        runtime.Add(Messages, Topics, Streams);
+        runtime.Add(Messages, Topics, Streams.Service);
         _context.Attach(runtime);
         if (_options.Table is { } table)
         {

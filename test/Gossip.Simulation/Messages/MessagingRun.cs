@@ -141,7 +141,7 @@ internal sealed class MessagingRun
         && _world.Processes.All(other => other.IsRunning && process.Node.View.Find(other.Node!.Id)?.Instance == other.Node.Instance);
 
     private static bool IsEmpty(GossipNode node) =>
-        node.Messages.InFlight == 0 && node.Messages.RunningHandlers == 0 && node.Messages.PartBytes == 0 && node.Streams.TrackedEntryCount == 0;
+        node.Messages.InFlight == 0 && node.Messages.RunningHandlers == 0 && node.Messages.PartBytes == 0 && node.Streams.Service.TrackedEntryCount == 0;
 
     private async Task DemandAsync(Func<bool> condition, string problem)
     {

@@ -145,8 +145,8 @@ public sealed class GossipStreamTests
             await Task.WhenAll(Enumerable.Range(batch * AtOnce, AtOnce).Select(i => EchoAsync(a, b, i))).InTime();
         }
 
-        Assert.Equal(Batches * AtOnce, a.Streams.Counters.Opened.Value);
-        Assert.Equal((0, 0), (a.Streams.Counters.Aborted.Value, b.Streams.Counters.Aborted.Value));
+        Assert.Equal(Batches * AtOnce, a.Streams.Service.Counters.Opened.Value);
+        Assert.Equal((0, 0), (a.Streams.Service.Counters.Aborted.Value, b.Streams.Service.Counters.Aborted.Value));
         await cluster.NothingLeftAsync();
     }
 
@@ -219,7 +219,7 @@ public sealed class GossipStreamTests
             await writing.InTime();
         }
 
-        Assert.InRange(b.Streams.Counters.BytesIn.Value, 1, content.Length / 3);
+        Assert.InRange(b.Streams.Service.Counters.BytesIn.Value, 1, content.Length / 3);
 
         // Each flush arrives without more being written, and an end of nothing is an end.
         await using (var talk = await a.OpenAsync(b, Type, new StreamOptions { Compression = compression }))

@@ -87,12 +87,12 @@ public sealed class HostileStreamTests
                 size += body.Length;
             }
 
-            ((INodeService)b.Streams).OnPacket(header, packet.AsSpan(0, size), connection);
+            b.Streams.Service.OnPacket(header, packet.AsSpan(0, size), connection);
             Assert.InRange(b.Streams.Count, 0, new StreamingOptions().MaxStreamsPerPeer);
         }
 
-        Assert.True(b.Streams.Counters.Accepted.Value > 0 && b.Streams.Counters.Dropped.Value > 0, "nothing was exercised");
-        ((INodeService)b.Streams).OnLinkEvent(new(LinkEventKind.Closed, default, connection));
+        Assert.True(b.Streams.Service.Counters.Accepted.Value > 0 && b.Streams.Service.Counters.Dropped.Value > 0, "nothing was exercised");
+        b.Streams.Service.OnLinkEvent(new(LinkEventKind.Closed, default, connection));
         await cluster.NothingLeftAsync();
     }
 
@@ -179,7 +179,7 @@ public sealed class HostileStreamTests
             await end.Task;
         });
         await using var stream = await a.OpenAsync(b, Type);
-        var dropped = b.Streams.Counters.Dropped.Value;
+        var dropped = b.Streams.Service.Counters.Dropped.Value;
         foreach (var kind in new[] { MessageKind.StreamData, MessageKind.StreamCredit, MessageKind.StreamEnd, MessageKind.StreamStop, MessageKind.StreamReset })
         {
             Send(a, b, packet => StreamPacket.WriteFrame(packet, Header(a), kind, new StreamKey(77, IsLocallyOpened: true)));
@@ -192,7 +192,7 @@ public sealed class HostileStreamTests
         Send(a, b, packet => Copy(packet, StreamPacket.WriteOpen(Header(a), new DeliveryAddress(b.Instance, 79), Type, 1000, compression: 200, null)));
         Send(a, b, packet => StreamPacket.WriteAnswer(packet, Header(a), new DeliveryAddress(b.Instance, 80), StreamVerdict.Accepted, 1000)); // to what was not asked
 
-        await Awaiting.UntilAsync(() => Volatile.Read(ref runs) > 0 && b.Streams.Counters is { Refused.Value: 2 } counters && counters.Dropped.Value >= dropped + 11);
+        await Awaiting.UntilAsync(() => Volatile.Read(ref runs) > 0 && b.Streams.Service.Counters is { Refused.Value: 2 } counters && counters.Dropped.Value >= dropped + 11);
         Assert.Equal((1, 1), (runs, b.Streams.Count));
         await GossipStreamTests.WriteAsync(stream, [1]);
         end.SetResult();

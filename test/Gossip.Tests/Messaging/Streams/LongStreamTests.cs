@@ -45,7 +45,7 @@ public sealed class LongStreamTests
         Assert.Equal(await sending, await stream.ReadAllAsync().InTime());
         Assert.True(requests > 10, $"{requests} requests were answered meanwhile");
         Assert.All(cluster.Nodes, node => Assert.Equal(0, node.RuntimeOrNull!.Counters.Deaths.Value));
-        Assert.Equal((long)Size * MiB, b.Streams.Counters.BytesIn.Value);
+        Assert.Equal((long)Size * MiB, b.Streams.Service.Counters.BytesIn.Value);
         await stream.DisposeAsync();
         await cluster.NothingLeftAsync();
         TestContext.Current.TestOutputHelper?.WriteLine($"{requests} requests were answered meanwhile.");

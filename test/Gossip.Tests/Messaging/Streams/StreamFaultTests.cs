@@ -90,7 +90,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
                 return true;
             }
         });
-        Assert.Equal((0, 0), (cluster.Pair().A.Streams.Counters.Aborted.Value, cluster.Pair().B.Streams.Counters.Aborted.Value));
+        Assert.Equal((0, 0), (cluster.Pair().A.Streams.Service.Counters.Aborted.Value, cluster.Pair().B.Streams.Service.Counters.Aborted.Value));
         await opened.DisposeAsync();
         await EndAsync(accepted);
         await NothingLeftAsync(cluster);
@@ -185,7 +185,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
         }
 
         Assert.True(opened < 200, "nothing was given up");
-        await Awaiting.UntilAsync(() => b.Streams.Counters.Accepted.Value + b.Streams.Counters.Refused.Value >= 200); // no opening is on its way any more
+        await Awaiting.UntilAsync(() => b.Streams.Service.Counters.Accepted.Value + b.Streams.Service.Counters.Refused.Value >= 200); // no opening is on its way any more
         await NothingLeftAsync(cluster);
         Assert.Equal(accepted, ended);
     }
@@ -271,7 +271,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
         await cancelled.Task.InTime();
         Assert.Equal(StreamAbortReason.Stopping, (await held.FailsAsync()).Reason);
         await patient.DisposeAsync();
-        await Awaiting.UntilAsync(() => a.Streams.TrackedEntryCount == 0);
+        await Awaiting.UntilAsync(() => a.Streams.Service.TrackedEntryCount == 0);
     }
 
     /// <summary>Opens a stream from the first node to the last, and shows both its ends. The handler ends by <see cref="EndAsync"/> and <see cref="NothingLeftAsync"/>.</summary>

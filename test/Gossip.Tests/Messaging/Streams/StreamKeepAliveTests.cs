@@ -51,12 +51,12 @@ public sealed class StreamKeepAliveTests
         await using var cluster = await LocalCluster.StartAsync(2, GossipProfile.Lan);
         var (a, b) = cluster.Pair();
         using var echo = b.Streams.Handle(Type, async (stream, token) => await stream.Input.CopyToAsync(stream.Output, token));
-        Assert.False(a.Streams.SendKeepAlives());
+        Assert.False(a.Streams.Service.SendKeepAlives());
         await using var stream = await a.OpenAsync(b, Type);
         var frames = b.RuntimeOrNull!.Sockets.Counters.FramesIn.Value;
-        Assert.True(a.Streams.SendKeepAlives());
+        Assert.True(a.Streams.Service.SendKeepAlives());
         await Awaiting.UntilAsync(() => b.RuntimeOrNull.Sockets.Counters.FramesIn.Value > frames);
-        Assert.Equal(0, b.Streams.Counters.Dropped.Value);
+        Assert.Equal(0, b.Streams.Service.Counters.Dropped.Value);
 
         await stream.Output.WriteAsync(new byte[] { 1 }, Token);
         await stream.Output.CompleteAsync();

@@ -23,7 +23,7 @@ internal static class StreamTesting
     }
 
     /// <summary>Waits until no node keeps anything of any stream.</summary>
-    public static Task NothingLeftAsync(this LocalCluster cluster) => cluster.UntilAllAsync(node => node.Streams.TrackedEntryCount == 0);
+    public static Task NothingLeftAsync(this LocalCluster cluster) => cluster.UntilAllAsync(node => node.Streams.Service.TrackedEntryCount == 0);
 
     /// <summary>Reads until the stream fails, and returns the exception.</summary>
     public static async Task<StreamAbortedException> FailsAsync(this GossipStream stream) =>

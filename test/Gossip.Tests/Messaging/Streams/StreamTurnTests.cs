@@ -35,7 +35,7 @@ public sealed class StreamTurnTests
         for (var number = 1UL; number <= Streams; number++)
         {
             var open = StreamPacket.WriteOpen(header, new DeliveryAddress(b.Instance, number), Type, 1 << 20, 0, null);
-            ((INodeService)b.Streams).OnPacket(header, open, connection);
+            b.Streams.Service.OnPacket(header, open, connection);
         }
 
         await Awaiting.UntilAsync(() => Volatile.Read(ref written) == Streams);
@@ -51,13 +51,13 @@ public sealed class StreamTurnTests
         }
 
         Assert.Empty(Give(1));
-        ((INodeService)b.Streams).OnLinkEvent(new(LinkEventKind.Closed, default, connection));
+        b.Streams.Service.OnLinkEvent(new(LinkEventKind.Closed, default, connection));
         await cluster.NothingLeftAsync();
 
         (MessageKind Kind, ulong Number)[] Give(int room)
         {
             connection.Room = room;
-            ((INodeService)b.Streams).OnLinkEvent(new(LinkEventKind.HasRoom, default, connection));
+            b.Streams.Service.OnLinkEvent(new(LinkEventKind.HasRoom, default, connection));
             return connection.Take();
         }
     }

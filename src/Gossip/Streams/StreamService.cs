@@ -1,23 +1,144 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.IO.Pipelines;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Streams;
 using Gossip.Transport;
 using Gossip.Wire;
 
-namespace Gossip;
+namespace Gossip.Streams;
 
-/// <content>Handles received packets. This code runs on the connections' read loops, so it must not block, and must not throw for any input.</content>
-public sealed partial class GossipStreams
+/// <summary>Opens and accepts the streams of a node, and passes their frames to them. Thread-safe.</summary>
+/// <remarks>Packets are handled on the connections' read loops, so that code must not block, and must not throw for any input.</remarks>
+[SuppressMessage(
+    "Reliability",
+    "CA1001",
+    Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Handlers may read its token after the node has stopped.")]
+internal sealed class StreamService : INodeService
 {
     /// <summary>
     /// The buffer size for a refusal packet, in bytes. It can be small, because the reasons are short texts based on <see cref="Refusal"/>.
     /// </summary>
     private const int MaxRefusalSize = 256;
 
+    private readonly INodeContext _host;
+    private readonly StreamHandlers _handlers;
+    private readonly StreamingOptions _options;
+    private readonly StreamQuota _quota;
+    private readonly StreamOpener _opener;
+    private readonly StreamKeepAlive _keepAlive;
+    private readonly PipeOptions _inputPipe = new(pauseWriterThreshold: 0, useSynchronizationContext: false); // bounded by the receive window
+    private readonly PipeOptions _outputPipe;
+    private readonly ConcurrentDictionary<long, StreamLink> _links = new();
+    private readonly CancellationTokenSource _stopped = new();
+    private volatile bool _stopping;
+
+    public StreamService(INodeContext host, StreamingOptions options, StreamHandlers handlers)
+    {
+        _handlers = handlers;
+        _options = options.Checked();
+        _host = host;
+        _quota = new StreamQuota(options.MaxStreams, options.MaxStreamsPerPeer);
+        _opener = new StreamOpener(host, _stopped.Token);
+        _keepAlive = new StreamKeepAlive(host.TimeProvider, SendKeepAlives);
+        _outputPipe = new PipeOptions(
+            pauseWriterThreshold: options.SendBuffer, resumeWriterThreshold: options.SendBuffer / 2, useSynchronizationContext: false);
+        Counters.Register(host.Meter, _quota);
+    }
+
+    public PacketKind? Packets => PacketKind.Stream;
+
+    public int Count => _quota.Count;
+
+    public StreamCounters Counters { get; } = new();
+
+    /// <summary>The number of entries in all collections that track streams. Tests check that it returns to zero, to detect leaks.</summary>
+    public int TrackedEntryCount => _links.Values.Sum(static link => link.Count) + _opener.Count + _quota.Count + _quota.PeerCount;
+
     private PacketHeader Header => _host.Header() with { Kind = PacketKind.Stream };
 
-    void INodeService.OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
+    public async Task<GossipStream> OpenAsync(NodeId to, int type, StreamOptions options, CancellationToken cancellationToken)
+    {
+        MessageLimits.Check(MessagePayload.Empty, options.Headers, options.Timeout);
+        if (!options.Compression.IsKnown())
+        {
+            throw new ArgumentOutOfRangeException(nameof(options), options.Compression, "The compression is unknown. Use a value of StreamCompression.");
+        }
+
+        if (_stopping)
+        {
+            throw new GossipStoppedException();
+        }
+
+        _host.ThrowIfNotMember();
+        cancellationToken.ThrowIfCancellationRequested();
+        var recipient = Target.Recipient.Of(_host.View, to).ResolveClient(_host.Clients);
+        var target = recipient.Instance;
+        if (to == _host.Self.Id || recipient.Refusal is not null)
+        {
+            throw new MemberUnreachableException(target, recipient.Refusal?.Error ?? "a node cannot open a stream to itself");
+        }
+
+        if (_quota.TryAdd(to) is { } limit)
+        {
+            throw new RequestRefusedException(target, $"on this node, {limit}");
+        }
+
+        var parameters = new StreamParameters(type, options.Headers ?? MessageLimits.EmptyHeaders, options.Compression, _inputPipe, _outputPipe);
+        var slot = new StreamSlot(_quota, to, holders: 1);
+        var stream = await _opener.OpenAsync(target, parameters, _options.Window, options, slot, cancellationToken).ConfigureAwait(false);
+        Counters.Opened.Add();
+        return stream;
+    }
+
+    /// <summary>
+    /// Refuses new streams, and waits for the open streams to end. When <paramref name="deadline"/> is cancelled, aborts the remaining streams and
+    /// cancels their handlers. Never throws.
+    /// </summary>
+    public async Task DrainAsync(CancellationToken deadline)
+    {
+        _stopping = true;
+        try
+        {
+            await _quota.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _host.Logger.StreamDrainTimedOut(_quota.Count);
+        }
+
+        await _stopped.CancelAsync().ConfigureAwait(false);
+        _opener.FailAll(static () => new GossipStoppedException());
+        foreach (var link in _links.Values)
+        {
+            link.FailAll(StreamEnd.Stopping, notifyPeer: true);
+        }
+
+        _keepAlive.Stop();
+    }
+
+    /// <summary>Sends a keep-alive on each connection that has streams, so that the connection is not closed as idle.</summary>
+    /// <returns>Whether this node still has streams.</returns>
+    public bool SendKeepAlives()
+    {
+        var view = _host.View;
+        foreach (var link in _links.Values)
+        {
+            if (view.IsGone(link.Peer))
+            {
+                link.FailAll(StreamEnd.MemberGone, notifyPeer: true); // the member left without ending its streams
+            }
+            else if (link.Count > 0)
+            {
+                link.SendKeepAlive();
+            }
+        }
+
+        return _quota.Count > 0;
+    }
+
+    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
         var reader = new WireReader(packet[PacketHeader.Size..]);
         while (reader.Next())
@@ -30,9 +151,9 @@ public sealed partial class GossipStreams
         }
     }
 
-    void INodeService.OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => _opener.OnUndeliverable(packet);
+    public void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => _opener.OnUndeliverable(packet);
 
-    void INodeService.OnLinkEvent(LinkEvent linkEvent)
+    public void OnLinkEvent(LinkEvent linkEvent)
     {
         if (linkEvent.Kind == LinkEventKind.HasRoom && _links.TryGetValue(linkEvent.Connection!.Id, out var link))
         {
@@ -47,7 +168,7 @@ public sealed partial class GossipStreams
     /// <summary>
     /// Aborts the streams with members that have died or restarted. Aborts all streams if this node has left or started a new generation.
     /// </summary>
-    void INodeService.OnViewChanged(ClusterView view)
+    public void OnViewChanged(ClusterView view)
     {
         _opener.OnViewChanged(view);
         var hasLeft = view.Local.State is MemberState.Left or MemberState.Dead;
@@ -137,7 +258,7 @@ public sealed partial class GossipStreams
         Counters.Accepted.Add();
         link.Add(stream);
         _keepAlive.Start();
-        _ = Task.Run(() => RunAsync(stream, handler!));
+        _ = Task.Run(() => _handlers.RunAsync(stream, handler!));
     }
 
     /// <summary>Gets the reason to refuse a stream, or null.</summary>
@@ -154,7 +275,8 @@ public sealed partial class GossipStreams
             return (StreamVerdict.Refused, Refusal.Stopping);
         }
 
-        if (!_handlers.TryGetValue(open.Type, out handler))
+        handler = _handlers.Find(open.Type);
+        if (handler is null)
         {
             return (StreamVerdict.NoHandler, null);
         }
@@ -238,51 +360,5 @@ public sealed partial class GossipStreams
         }
 
         return _links[connection.Id] = new StreamLink(connection, _host.Self, sender, _options.Window, _host, Counters);
-    }
-
-    /// <summary>Runs a handler through the inbound middleware, which sees the stream as a message without payload.</summary>
-    private async Task HandleAsync(GossipStream stream, Func<GossipStream, CancellationToken, Task> handler)
-    {
-        var context = new MessageContext(_messages.Types)
-        {
-            Sender = stream.Peer,
-            Type = stream.Type,
-            Verb = MessageVerb.Stream,
-            Id = stream.Key.Number,
-            Created = _host.TimeProvider.GetUtcNow(),
-            Delivery = Delivery.Reliable,
-            Headers = stream.Headers,
-            Payload = MessagePayload.Empty,
-        };
-        await _messages.Pipeline.RunAsync(RunAsync, context, stream.Aborted).ConfigureAwait(false);
-
-        async ValueTask<MessagePayload> RunAsync(MessageContext context, CancellationToken token)
-        {
-            await handler(stream, token).ConfigureAwait(false);
-            return default;
-        }
-    }
-
-    /// <summary>Runs a handler, and then releases its stream. Never throws: an exception from the handler aborts the stream.</summary>
-    private async Task RunAsync(GossipStream stream, Func<GossipStream, CancellationToken, Task> handler)
-    {
-        _currentStream.Value = stream;
-        try
-        {
-            await HandleAsync(stream, handler).ConfigureAwait(false);
-            await stream.Output.CompleteAsync().ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            if (!stream.HasFailed) // otherwise the exception is most likely a consequence of the abort
-            {
-                _host.Logger.StreamHandlerFailed(stream.Type, stream.Peer, e);
-            }
-
-            stream.Fail(StreamEnd.FromHandlerException(e));
-        }
-
-        await stream.DisposeAsync().ConfigureAwait(false);
-        stream.Slot.Release();
     }
 }
