@@ -4,7 +4,6 @@ using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Node;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
 using Gossip.Tables;
 using Gossip.Transport;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Engine;
 using Gossip.Primitives;
-using Gossip.Wire;
 
 namespace Gossip.Runtime;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
 

@@ -1,8 +1,5 @@
-using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Coordination;
-using Gossip.Primitives;
-using Gossip.Runtime;
 
 namespace Gossip.Tests.Coordination;
 

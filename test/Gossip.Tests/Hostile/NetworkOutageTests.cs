@@ -3,7 +3,6 @@ using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Tests.Engine;
-using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
 using Xunit;

@@ -5,8 +5,6 @@ using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Gossip.Tests.Messaging;

@@ -3,7 +3,6 @@ using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Security;
 using Gossip.Tests.Engine;
-using Gossip.Tests.Node;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Gossip.Transport;

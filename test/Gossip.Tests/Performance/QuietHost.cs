@@ -4,8 +4,6 @@ using Gossip.Runtime;
 using Gossip.Tests.Engine;
 using Gossip.Transport;
 using Gossip.Wire;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Tests.Performance;
 

@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Registers;
 using Gossip.Tables;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;

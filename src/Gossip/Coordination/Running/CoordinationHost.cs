@@ -3,7 +3,6 @@ using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
-using Gossip.Tables;
 
 namespace Gossip.Coordination;
 

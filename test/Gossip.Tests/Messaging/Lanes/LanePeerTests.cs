@@ -1,5 +1,4 @@
 using Gossip.Messaging;
-using Gossip.Runtime;
 using Gossip.Wire;
 using Xunit;
 

@@ -1,8 +1,5 @@
-using Gossip.Engine;
 using Gossip.Primitives;
-using Gossip.Runtime;
 using Gossip.Transport;
-using Gossip.Wire;
 
 namespace Gossip.Tests.Node;
 
