@@ -239,6 +239,8 @@ public sealed partial class GossipNode
     private static Task HandOverAsync(NodeRuntime runtime, CancellationToken deadline) =>
         Task.WhenAll(runtime.Services.Select(service => service.LeaveAsync(deadline)));
 
+    private void StopInBackground() => _ = Task.Run(() => StopAsync());
+
     /// <summary>Opens the sockets and the stores, plugs the features into the runtime, and tries the seeds once.</summary>
     private async Task OpenAndJoinAsync(CancellationToken cancellationToken)
     {
@@ -246,8 +248,7 @@ public sealed partial class GossipNode
         var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, Logger) : null;
         var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var random = new SeededRandom(RandomSeed);
-        var runtime = NodeSetup.CreateRuntime(_options, storedId, plan, Keys, random, _context);
-        runtime.Pump.Failed += error => _ = Task.Run(() => StopAsync(), CancellationToken.None);
+        var runtime = NodeSetup.CreateRuntime(_options, storedId, plan, Keys, random, _context, StopInBackground);
         runtime.Add(Messages, Topics, Streams.Service);
         _context.Attach(runtime);
         if (_options.Table is { } table)

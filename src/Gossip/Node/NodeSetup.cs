@@ -18,7 +18,8 @@ internal static class NodeSetup
     /// <summary>Whether no seeds are configured. The node may then try the default ports on this machine, most of which normally do not answer.</summary>
     public static bool GuessesSeeds(this GossipOptions options) => options.Seeds.Count == 0 && !options.HasSeedProviders;
 
-    public static NodeRuntime CreateRuntime(GossipOptions options, NodeId? storedId, AddressPlan plan, GossipKeys keys, SeededRandom random, NodeContext node)
+    public static NodeRuntime CreateRuntime(
+        GossipOptions options, NodeId? storedId, AddressPlan plan, GossipKeys keys, SeededRandom random, NodeContext node, Action onFailed)
     {
         var (time, logger) = (node.TimeProvider, node.Logger);
         var identity = new NodeIdentity(
@@ -41,7 +42,8 @@ internal static class NodeSetup
             keys,
             new SealScope(options.ClusterName, options.ServiceId),
             SeedLookup.CreateResolver(options.DnsServers, time, random.NextUInt64()),
-            SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger));
+            SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger),
+            onFailed);
         var runtime = new NodeRuntime(setup, node.Views, time, logger);
         runtime.Seeds.Add(plan.Seeds, options.GuessesSeeds());
         RuntimeMetrics.Register(node.Meter, runtime);

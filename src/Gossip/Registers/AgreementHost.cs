@@ -10,7 +10,7 @@ namespace Gossip.Registers;
 /// Hosts one replicated register (the table or the lock store) on a node. It connects the agreement (consensus) engine to a pump, local storage and the
 /// network. Nothing is sent before it is started.
 /// </summary>
-internal sealed class AgreementHost : INodeService, IRegister
+internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 {
     private readonly INodeContext _node;
     private readonly AgreementEngine _engine;
@@ -39,8 +39,7 @@ internal sealed class AgreementHost : INodeService, IRegister
         _engine = new AgreementEngine(setup, Acceptor.Restore(setup.Acceptor, store.Recovered), outbox);
         _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider);
         _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
-        Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name };
-        Pump.Failed += OnPumpFailed;
+        Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
         Calls = new RegisterCalls(role, _engine, Pump);
         Succession = new SuccessionWaiters(Pump);
@@ -165,7 +164,7 @@ internal sealed class AgreementHost : INodeService, IRegister
 
     public void Rejoin() => Pump.Post(static (engine, now) => engine.CancelShutdown(now));
 
-    public async ValueTask CloseAsync()
+    public async ValueTask DisposeAsync()
     {
         await Pump.DisposeAsync().ConfigureAwait(false);
         await _stop.CancelAsync().ConfigureAwait(false);

@@ -54,6 +54,17 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
             writer.Append(reply.Record, reply.Checkpoint, () => Deliver(reply));
         }
 
+        SendForClients(outbox);
+        foreach (var node in _nodesToFlush)
+        {
+            links.Flush(node);
+        }
+
+        _nodesToFlush.Clear();
+    }
+
+    private void SendForClients(AgreementOutbox outbox)
+    {
         foreach (var (to, proposal) in outbox.Proposals)
         {
             if (to == self.Id)
@@ -95,13 +106,6 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
                 _nodesToFlush.Add(to);
             }
         }
-
-        foreach (var node in _nodesToFlush)
-        {
-            links.Flush(node);
-        }
-
-        _nodesToFlush.Clear();
     }
 
     private void Handle(AgreementEngine engine, long now, NodeId from, AgreementMessage message)

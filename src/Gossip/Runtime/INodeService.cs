@@ -52,9 +52,6 @@ internal interface INodeService
     void Rejoin()
     {
     }
-
-    /// <summary>Ends the service at once. The network is still open.</summary>
-    ValueTask CloseAsync() => default;
 }
 
 /// <summary>A change of a link to another node. The connection is null for <see cref="LinkEventKind.Refused"/>.</summary>

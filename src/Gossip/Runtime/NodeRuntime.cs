@@ -31,11 +31,13 @@ internal sealed class NodeRuntime : IAsyncDisposable
         (_setup, Identity, Views, _time, _logger, Stopped) = (setup, setup.Identity, views, time, logger, _stop.Token);
         _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
         _transport = new SealedTransport(setup.Transport, setup.Keys, setup.SealScope, SealCapacity.For(setup.Engine.MaxMembers), _report, time);
-        Pump = new Pump(_transport, setup.Engine, time);
-        Pump.ViewChanged += OnViewChanged;
-        Pump.EventRaised += OnEngineEvent;
-        Pump.Undeliverable += OnUndeliverable;
-        Pump.Failed += OnPumpFailed;
+        Pump = new Pump(_transport, setup.Engine, time)
+        {
+            ViewChanged = OnViewChanged,
+            EventRaised = OnEngineEvent,
+            Undeliverable = OnUndeliverable,
+            Failed = OnPumpFailed,
+        };
         Joiner = new Joiner(Pump, _joins, setup.Resolver, () => Identity.Endpoint, time);
         Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, setup.Engine.IsClient ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
     }
@@ -50,7 +52,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     public Feed<ClusterView> Views { get; }
 
-    /// <summary>The features. They get events in this order, and end in the opposite one.</summary>
+    /// <summary>The features. They get events in this order. Those that are disposable end in the opposite order, while the network is still open.</summary>
     public ImmutableArray<INodeService> Services { get; private set; } = [];
 
     public ITransport Transport => _transport;
@@ -183,9 +185,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await _seedLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var service in Services.Reverse())
+        foreach (var service in Services.OfType<IAsyncDisposable>().Reverse())
         {
-            await service.CloseAsync().ConfigureAwait(false);
+            await service.DisposeAsync().ConfigureAwait(false);
         }
 
         await _transport.DisposeAsync().ConfigureAwait(false);
@@ -272,6 +274,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         PumpFailure = error;
         GossipLog.PumpFailed(_logger, error);
         ReleaseWaiters();
+        _setup.OnFailed();
     }
 
     /// <summary>Releases all callers that wait for a join or a leave. The pump has ended, so it will not complete them.</summary>

@@ -17,6 +17,7 @@ namespace Gossip.Runtime;
 /// <param name="SealScope">The cluster for which the keys are derived.</param>
 /// <param name="Resolver">Resolves the names of seeds.</param>
 /// <param name="SeedSources">The providers of further seeds.</param>
+/// <param name="OnFailed">Called on the pump when an exception has ended it. It must stop the node.</param>
 internal sealed record RuntimeSetup(
     NodeIdentity Identity,
     EngineOptions Engine,
@@ -27,4 +28,5 @@ internal sealed record RuntimeSetup(
     GossipKeys Keys,
     SealScope SealScope,
     SeedResolver Resolver,
-    SeedSources SeedSources);
+    SeedSources SeedSources,
+    Action OnFailed);

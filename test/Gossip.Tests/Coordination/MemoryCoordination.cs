@@ -56,8 +56,6 @@ internal sealed class MemoryNode : ICoordination
         Open();
     }
 
-    public TimeSpan LeaseTime => CoordinationLimits.DefaultLeaseTime;
-
     /// <summary>Ends the node's lease, as when it was cut off for too long. It gets a new one.</summary>
     public void End()
     {
@@ -130,7 +128,7 @@ internal sealed class MemoryNode : ICoordination
         }
     }
 
-    private void Open() => _lease = _cluster.Apply(new OpenLease(_self, LeaseTime, $"{_self}")).Number;
+    private void Open() => _lease = _cluster.Apply(new OpenLease(_self, CoordinationLimits.DefaultLeaseTime, $"{_self}")).Number;
 
     [SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Users may read its token after the lock has ended.")]
     private sealed class MemoryLock : IHeldLock

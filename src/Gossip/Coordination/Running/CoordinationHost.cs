@@ -119,7 +119,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Agreement.CloseAsync().ConfigureAwait(false);
+        await Agreement.DisposeAsync().ConfigureAwait(false);
         await _cleanupTask.ConfigureAwait(false);
     }
 

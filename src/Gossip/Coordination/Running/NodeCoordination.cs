@@ -16,7 +16,7 @@ namespace Gossip.Coordination;
 /// members (its voters) replicates by consensus. The register is created the first time any node uses a lock or the store; until then, this class does
 /// nothing. Once the register exists, nodes that may vote open it automatically, and other nodes open it on first use.
 /// </summary>
-internal sealed class NodeCoordination : INodeService, ICoordination
+internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisposable
 {
     /// <summary>The name of the register's directory, which is inside the table's data directory.</summary>
     private const string DirectoryName = "coordination";
@@ -175,7 +175,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination
     /// <summary>Gets the register's host on this node. Returns null if the register does not exist.</summary>
     public ValueTask<CoordinationHost?> FindHostAsync(CancellationToken cancellationToken) => GetHostAsync(createIfMissing: false, cancellationToken);
 
-    public async ValueTask CloseAsync()
+    public async ValueTask DisposeAsync()
     {
         await _search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _openLock.WaitAsync().ConfigureAwait(false); // waits for a running OpenAsync, which is cancelled when the node stops

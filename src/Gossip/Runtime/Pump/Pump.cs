@@ -56,13 +56,13 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
         _timer = new PumpTimer(time, Clock, OnTimer);
     }
 
-    /// <summary>Raised when the engine's member table has changed in a way that affects the view. Handlers of all events run on the pump.</summary>
-    public event Action<GossipEngine>? ViewChanged;
+    /// <summary>Called when the engine's member table has changed in a way that affects the view. All callbacks run on the pump.</summary>
+    public Action<GossipEngine>? ViewChanged { get; init; }
 
-    public event Action<EngineEvent>? EventRaised;
+    public Action<EngineEvent>? EventRaised { get; init; }
 
-    /// <summary>Raised with the reason why a frame could not be sent, just before the engine fails the pending joins through that peer.</summary>
-    public event Action<NodeEndpoint, Exception?>? Undeliverable;
+    /// <summary>Called with the reason why a frame could not be sent, just before the engine fails the pending joins through that peer.</summary>
+    public Action<NodeEndpoint, Exception?>? Undeliverable { get; init; }
 
     public long DatagramsDropped => Interlocked.Read(ref _datagramsDropped);
 

@@ -16,8 +16,8 @@ internal abstract class WorkLoop(Scheduler scheduler) : IThreadPoolWorkItem
     private bool _isStarted;
     private volatile bool _isStopping;
 
-    /// <summary>Raised on the loop when an exception has ended it.</summary>
-    public event Action<Exception>? Failed;
+    /// <summary>Called on the loop when an exception has ended it.</summary>
+    public Action<Exception>? Failed { get; init; }
 
     /// <summary>Whether the loop is running, or is scheduled to run.</summary>
     public bool IsBusy => Volatile.Read(ref _isRunning) != 0 && !_isStopping;

@@ -29,8 +29,10 @@ public sealed class AgreementPumpTests
                     ended.TrySetResult(result);
                 }
             },
-            clock);
-        pump.Failed += error => ended.TrySetException(error);
+            clock)
+        {
+            Failed = error => ended.TrySetException(error),
+        };
         pump.Start();
         pump.Post((engine, now) =>
         {
@@ -46,8 +48,7 @@ public sealed class AgreementPumpTests
     {
         var errors = 0;
         var outbox = new AgreementOutbox();
-        var pump = new AgreementPump(Engine(outbox), outbox, _ => throw new InvalidOperationException("broken"), TimeProvider.System);
-        pump.Failed += _ => Interlocked.Increment(ref errors);
+        var pump = new AgreementPump(Engine(outbox), outbox, _ => throw new InvalidOperationException("broken"), TimeProvider.System) { Failed = _ => Interlocked.Increment(ref errors) };
         pump.Start();
         await pump.Ended.InTime();
         Assert.Equal(2, errors);

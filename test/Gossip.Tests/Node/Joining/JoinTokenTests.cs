@@ -23,11 +23,13 @@ public sealed class JoinTokenTests
     {
         long token = 0;
         var (transport, joins) = (new KeptTransport(), new PendingJoins());
-        await using var pump = new Pump(transport, TestNodes.Options('a'), TimeProvider.System);
-        pump.EventRaised += item =>
+        await using var pump = new Pump(transport, TestNodes.Options('a'), TimeProvider.System)
         {
-            token = item.Token;
-            joins.OnSettled(item);
+            EventRaised = item =>
+            {
+                token = item.Token;
+                joins.OnSettled(item);
+            },
         };
         var joiner = new Joiner(pump, joins, new SeedResolver(), () => TestNodes.Endpoint('a'), TimeProvider.System);
         transport.Sent = to => pump.OnFrameUndeliverable(to, [], new IOException()); // no node is there, so the join ends at once

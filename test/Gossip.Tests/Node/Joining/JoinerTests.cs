@@ -29,16 +29,18 @@ public sealed class JoinerTests : IAsyncDisposable
     public JoinerTests()
     {
         var joins = new PendingJoins();
-        _pump = new Pump(_transport, TestNodes.Options('a'), TimeProvider.System);
-        _pump.EventRaised += item =>
+        _pump = new Pump(_transport, TestNodes.Options('a'), TimeProvider.System)
         {
-            if (item.Kind == EngineEventKind.JoinSettled)
+            EventRaised = item =>
             {
-                _settledSilent += item.Endpoint == Silent ? 1 : 0;
-                joins.OnSettled(item.Endpoint == Open
-                    ? new EngineEvent(EngineEventKind.JoinSettled) { Token = item.Token, Endpoint = Open, Status = JoinStatus.Accepted, Subject = TestNodes.Instance('d') }
-                    : item);
-            }
+                if (item.Kind == EngineEventKind.JoinSettled)
+                {
+                    _settledSilent += item.Endpoint == Silent ? 1 : 0;
+                    joins.OnSettled(item.Endpoint == Open
+                        ? new EngineEvent(EngineEventKind.JoinSettled) { Token = item.Token, Endpoint = Open, Status = JoinStatus.Accepted, Subject = TestNodes.Instance('d') }
+                        : item);
+                }
+            },
         };
         _joiner = new Joiner(_pump, joins, new SeedResolver(LookUpAsync), () => Self, _clock);
         _transport.Sent = to =>

@@ -37,8 +37,7 @@ public sealed class SeedRetryTests : IAsyncDisposable
     public SeedRetryTests()
     {
         var joins = new PendingJoins();
-        _pump = new Pump(_transport, TestNodes.Options('a'), TimeProvider.System);
-        _pump.EventRaised += item => Settle(joins, item);
+        _pump = new Pump(_transport, TestNodes.Options('a'), TimeProvider.System) { EventRaised = item => Settle(joins, item) };
         var joiner = new Joiner(_pump, joins, new SeedResolver(PairAsync), () => Self, TimeProvider.System);
         _keeper = new SeedRetry(joiner, _views, new SeedSources([SeedProvider.From(_ => new([.. _provided]))], TimeProvider.System, NullLogger.Instance), _clock, _log, SeedRetry.MemberMaxDelay);
         _transport.Sent = to => _pump.OnFrameUndeliverable(to, [], new IOException()); // no node is there, so each join ends at once

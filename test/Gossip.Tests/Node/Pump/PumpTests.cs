@@ -111,10 +111,12 @@ public sealed class PumpTests
     [Fact]
     public async Task Pending_calls_fail_when_the_pump_fails()
     {
-        await using var pump = new Pump(new KeptTransport(), TestNodes.Options('a'), TimeProvider.System);
         var failure = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
-        pump.ViewChanged += _ => throw new NotSupportedException();
-        pump.Failed += failure.SetResult;
+        await using var pump = new Pump(new KeptTransport(), TestNodes.Options('a'), TimeProvider.System)
+        {
+            ViewChanged = _ => throw new NotSupportedException(),
+            Failed = failure.SetResult,
+        };
         var cause = pump.CallAsync(
             (engine, now) =>
             {
