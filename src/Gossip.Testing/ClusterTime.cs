@@ -86,7 +86,7 @@ internal sealed class ClusterTime : IAsyncDisposable
     }
 
     private bool AreNodesBusy() =>
-        _network.InFlight > 0 || _clock.PendingCallbacks > 0 || _nodes.Any(static node => node.Messages.IsBusy || node.RuntimeOrNull?.IsBusy == true);
+        _network.InFlight > 0 || _clock.PendingCallbacks > 0 || _nodes.Any(static node => node.Messages.Service.IsBusy || node.RuntimeOrNull?.IsBusy == true);
 
     private async Task FollowRealTimeAsync()
     {

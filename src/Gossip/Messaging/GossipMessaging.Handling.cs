@@ -17,7 +17,7 @@ public sealed partial class GossipMessaging
     public IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return _handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Message, (context, cancellationToken) =>
+        return Service.Handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Message, (context, cancellationToken) =>
             WithoutReply(handler(context, cancellationToken)), options);
     }
 
@@ -74,7 +74,7 @@ public sealed partial class GossipMessaging
     /// Registers both forms of an inline handler. The thread that reads from the network calls <paramref name="inline"/>. Messages that must be queued
     /// instead, for example for middleware, go to <paramref name="queued"/>.
     /// </summary>
-    private IDisposable AddInline(int type, Action<MessageContext> queued, InlineHandler inline) => _handlers.Add(
+    private IDisposable AddInline(int type, Action<MessageContext> queued, InlineHandler inline) => Service.Handlers.Add(
         type,
         MessageVerb.Message,
         (context, _) =>
@@ -99,7 +99,7 @@ public sealed partial class GossipMessaging
     public IDisposable HandleRequest(int type, Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return _handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Request, new MessageHandler(handler), options);
+        return Service.Handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Request, new MessageHandler(handler), options);
     }
 
     /// <summary>
@@ -114,6 +114,23 @@ public sealed partial class GossipMessaging
     public IDisposable Use(MessageMiddleware middleware)
     {
         ArgumentNullException.ThrowIfNull(middleware);
-        return _pipeline.Add(middleware);
+        return Service.Pipeline.Add(middleware);
+    }
+
+    private static ValueTask<MessagePayload> WithoutReply(ValueTask running)
+    {
+        if (!running.IsCompletedSuccessfully)
+        {
+            return AwaitAsync(running);
+        }
+
+        running.GetAwaiter().GetResult(); // observes the result, so that a pooled source can be reused
+        return default;
+
+        static async ValueTask<MessagePayload> AwaitAsync(ValueTask running)
+        {
+            await running.ConfigureAwait(false);
+            return default;
+        }
     }
 }

@@ -1,13 +1,11 @@
+using System.Runtime.CompilerServices;
 using Gossip.Messaging;
-using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Transport;
-using Gossip.Wire;
 
 namespace Gossip;
 
 /// <inheritdoc cref="IGossipMessaging"/>
-public sealed partial class GossipMessaging : IGossipMessaging, INodeService
+public sealed partial class GossipMessaging : IGossipMessaging
 {
     /// <summary>
     /// The largest payload of a best-effort message or a publication, in bytes: 4 MiB minus room for headers and framing. Reliable messages, requests
@@ -15,104 +13,17 @@ public sealed partial class GossipMessaging : IGossipMessaging, INodeService
     /// </summary>
     public const int MaxMessageSize = MessageLimits.MaxPayloadSize;
 
-    /// <summary>The concurrency limit for the library's own requests. Their handlers wait only briefly, if at all.</summary>
-    private const int LibraryRequestConcurrency = 4;
-
-    /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
-    private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
-
-    private readonly INodeContext _host;
     private readonly MessageTypeRegistry _types;
-    private readonly HandlerTable _handlers = new();
-    private readonly InboundPipeline _pipeline = new();
-    private readonly LaneTable _lanes;
-    private readonly LegacySender _legacySender;
-    private readonly LegacyReceiver _legacyReceiver;
-    private readonly BestEffortNumbers _numbers;
-    private readonly HandlerInvocation _invocation;
-    private readonly HandlerDispatcher _dispatcher;
-    private readonly HandlerDispatcher _libraryDispatcher;
-    private readonly MessageIntake _intake;
-    private readonly MessageReceiver _receiver;
-    private readonly MessageSender _sender;
-    private readonly CompressionAnnouncer _announcer;
-    private readonly PartStore _parts;
-    private readonly Relay _relay;
-    private readonly BackgroundWorkTracker _backgroundWork = new();
-    private readonly List<IMessagingGuest> _guests = [];
-    private volatile bool _stopping;
-    private volatile bool _stopped;
+    private readonly OutboundCalls _calls;
 
     internal GossipMessaging(INodeContext host, MessageTypeRegistry types, MessagingOptions options)
     {
-        options.Validate();
-        _host = host;
         _types = types;
-        Counters = new MessagingCounters { Instruments = new MessagingInstruments(host, types) };
-        var transmitter = new EnvelopeTransmitter(host);
-        var compression = new PayloadCompression(options);
-        var formats = new PayloadFormats(types, compression);
-        _announcer = new CompressionAnnouncer(host, compression);
-        _lanes = new LaneTable(host, Counters, _backgroundWork, options);
-        _legacySender = new LegacySender(host, transmitter, Counters, options);
-        _numbers = new BestEffortNumbers(host);
-        var maxMessageSize = options.MessageSizeLimit;
-        var parts = new PartSender(
-            (to, type, payload, requestOptions, token) => _sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
-        _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        _handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)), options: null);
-        _invocation = new HandlerInvocation(host, _handlers, _pipeline, compression, parts, maxMessageSize, Counters);
-        _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
-        _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
-        _intake = new MessageIntake(host, types, _handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
-        _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters, options);
-        _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
-        _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
-        var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, _invocation.Stopped);
-        var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
-        _sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, parts, maxMessageSize);
-        MessagingMetrics.Register(host.Meter, this, Counters);
+        Service = new MessagingService(host, types, options);
+        _calls = new OutboundCalls(host, Service);
     }
 
-    PacketKind? INodeService.Packets => PacketKind.Data;
-
-    bool INodeService.IsBusy => IsBusy;
-
-    /// <summary>Sends without middleware, for features that are built on messages.</summary>
-    internal MessageSender Sender => _sender;
-
-    /// <summary>Cancelled when messaging has stopped.</summary>
-    internal CancellationToken Stopped => _invocation.Stopped;
-
-    /// <summary>The middleware for everything that the node receives.</summary>
-    internal InboundPipeline Pipeline => _pipeline;
-
-    internal MessageTypeRegistry Types => _types;
-
-    internal TimeProvider Time => _host.TimeProvider;
-
-    internal MessagingCounters Counters { get; }
-
-    /// <summary>The number of sent requests and reliable messages that await their outcome. A message to several targets counts once for each target.</summary>
-    internal int InFlight => _lanes.Count + _legacySender.Count;
-
-    /// <summary>The number of other nodes for which this node keeps send state, such as sequence numbers.</summary>
-    internal int KnownPeers => _lanes.KnownPeers + _legacySender.KnownPeers + _numbers.Count;
-
-    /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
-    internal long PartBytes => _parts.Bytes;
-
-    /// <summary>The number of running handlers.</summary>
-    internal int RunningHandlers => _dispatcher.Running;
-
-    /// <summary>Whether a thread is handling or sending a message. A simulation's virtual clock does not advance while this is true.</summary>
-    internal bool IsBusy => _dispatcher.IsBusy || _libraryDispatcher.IsBusy || !_backgroundWork.WhenIdle().IsCompleted;
-
-    /// <summary>The number of received messages that are waiting for their handler.</summary>
-    internal int WaitingMessages => _dispatcher.Waiting;
-
-    /// <inheritdoc cref="HandlerTable.Waiting"/>
-    internal IEnumerable<(int Type, int Waiting)> WaitingByType => _handlers.Waiting;
+    internal MessagingService Service { get; }
 
     /// <summary>Encodes an object of a registered type, for the methods that take a type number.</summary>
     /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
@@ -126,13 +37,13 @@ public sealed partial class GossipMessaging : IGossipMessaging, INodeService
     public ValueTask<SendResult> SendAsync<T>(Target target, T message, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
         var (type, payload) = _types.Encode(message);
-        return SendCoreAsync(target, type, payload, options, cancellationToken);
+        return _calls.SendCoreAsync(target, type, payload, options, cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default) =>
-        SendCoreAsync(target, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
+        _calls.SendCoreAsync(target, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<TReply> RequestAsync<TRequest, TReply>(
@@ -140,211 +51,85 @@ public sealed partial class GossipMessaging : IGossipMessaging, INodeService
     {
         _ = _types.NumberOf<TReply>();
         var (type, payload) = _types.Encode(request);
-        return _types.Decode<TReply>(await RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
+        return _types.Decode<TReply>(await _calls.RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 
     /// <inheritdoc/>
     public Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        RequestCoreAsync(to, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
+        _calls.RequestCoreAsync(to, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
 
-    /// <summary>Finds a member by its id and generation. Returns null for a client and for any other generation.</summary>
-    internal ClusterMember? FindMember(NodeInstance instance) => _host.View.Find(instance.Id) is { } member && member.Instance == instance ? member : null;
-
-    /// <summary>Handles a received, decrypted packet of kind <see cref="PacketKind.Data"/>. Accepts any bytes and never blocks.</summary>
-    internal void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
+    /// <inheritdoc/>
+    public bool TryPost<T>(NodeId to, T message)
     {
-        if (_stopped)
-        {
-            return;
-        }
-
-        if (packet.Length >= PacketHeader.Size && RelayFrame.IsRelayPacket(packet))
-        {
-            _relay.OnPacket(header, packet, connection);
-        }
-        else
-        {
-            _receiver.OnPacket(header, packet, connection);
-        }
-    }
-
-    /// <summary>Handles a broadcast that another node sent through <see cref="INodeContext.TryBroadcastAsync"/>.</summary>
-    internal void OnBroadcast(NodeInstance origin, ReadOnlySpan<byte> envelope)
-    {
-        if (!_stopped)
-        {
-            _receiver.OnBroadcast(origin, envelope);
-        }
-    }
-
-    /// <summary>Handles a frame of kind <see cref="PacketKind.Data"/> that could not be sent.</summary>
-    internal void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet)
-    {
-        if (packet.Length < PacketHeader.Size)
-        {
-            return;
-        }
-
-        if (RelayFrame.IsRelayPacket(packet))
-        {
-            _relay.OnUndeliverable(packet);
-        }
-        else if (!_relay.TryRelay(packet))
-        {
-            ReportLost(packet);
-        }
-    }
-
-    /// <summary>Reports a packet as lost, after it could be neither delivered directly nor relayed by another member.</summary>
-    private void ReportLost(ReadOnlySpan<byte> packet)
-    {
-        var reader = new WireReader(packet[PacketHeader.Size..]);
-        while (reader.Next())
-        {
-            if (reader.Field == (int)MessageKind.Lane)
-            {
-                _lanes.OnFailure(reader.Bytes);
-                return;
-            }
-
-            if (reader.Field != (int)MessageKind.Envelope || !Envelope.TryRead(reader.Bytes, out var envelope))
-            {
-                continue; // a lost acknowledgement is sent again when the other node retries; a lost reply lets its request time out
-            }
-
-            if (envelope.Mode == MessageMode.BestEffort)
-            {
-                Counters.CountDropped();
-            }
-            else
-            {
-                _legacySender.OnFailure(envelope.Mode, envelope.Address);
-            }
-        }
-    }
-
-    /// <summary>Handles a changed view. If a member has left or died, the messages that await its answer fail.</summary>
-    internal void OnViewChanged(ClusterView view)
-    {
-        _lanes.OnViewChanged(view);
-        _legacySender.OnViewChanged(view);
-        _numbers.OnViewChanged(view);
-        _announcer.OnViewChanged(view);
-    }
-
-    void INodeService.OnViewChanged(ClusterView view) => OnViewChanged(view);
-
-    void INodeService.OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection) => OnPacket(header, packet, connection);
-
-    void INodeService.OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => OnUndeliverable(to, packet);
-
-    void INodeService.OnBroadcast(NodeInstance origin, ReadOnlySpan<byte> envelope) => OnBroadcast(origin, envelope);
-
-    void INodeService.OnLinkEvent(LinkEvent linkEvent)
-    {
-        if (linkEvent is { Kind: LinkEventKind.Closed, Connection: { } connection })
-        {
-            _lanes.OnDisconnected(connection);
-        }
-    }
-
-    Task INodeService.DrainAsync(CancellationToken deadline) => DrainAsync(deadline);
-
-    /// <summary>Lets a feature stop in step with messaging. Called before the node starts.</summary>
-    internal void AddGuest(IMessagingGuest guest) => _guests.Add(guest);
-
-    /// <summary>Adds a handler for any message type number, including the numbers reserved for the library.</summary>
-    internal IDisposable AddHandler(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null) =>
-        _handlers.Add(type, verb, handler, options);
-
-    /// <summary>
-    /// Sends one of the library's own requests, and retries until the member answers or the timeout expires. The request bypasses the middleware, which is
-    /// only for application messages.
-    /// </summary>
-    internal Task<(NodeInstance Target, Answer Answer)> SendLibraryRequestAsync(
-        NodeId to, int type, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        ThrowIfStopping();
-        return _sender.RequestWithRetryAsync(to, type, payload, new RequestOptions { Timeout = timeout }, cancellationToken);
-    }
-
-    /// <summary>
-    /// Excludes the calling handler from those that a shutdown waits for. A handler that stops the node would otherwise wait for itself.
-    /// </summary>
-    internal void ExcludeCurrentHandlerFromDrain()
-    {
-        if (HandlerSlot.Current is { } slot)
-        {
-            _dispatcher.Exclude(slot);
-            _guests.ForEach(guest => guest.Exclude(slot));
-        }
-    }
-
-    /// <summary>
-    /// Stops messaging without throwing. Refuses new work, and waits for running handlers and unanswered sends until <paramref name="deadline"/> fires. Then
-    /// cancels the handlers, and reports the remaining sends as timed out. Afterwards, only handlers that ignore their token still run.
-    /// </summary>
-    internal async Task DrainAsync(CancellationToken deadline)
-    {
-        _stopping = true;
-        await Task.WhenAll(_guests.Select(guest => guest.WithdrawAsync(deadline))).ConfigureAwait(false);
-        _intake.BeginStop();
-        _legacyReceiver.RefuseHeld();
+        var (type, payload) = _types.EncodePooled(message, out var buffer);
         try
         {
-            await _lanes.WhenReadersFinished().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
-            var guests = Task.WhenAll(_guests.Select(static guest => guest.WhenIdle()));
-            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle(), guests).WaitAsync(deadline).ConfigureAwait(false);
-            await _backgroundWork.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
+            return _calls.TryPostDirect(to, type, payload) ?? _calls.PostViaSend(to, type, payload.Copy());
         }
-        catch (OperationCanceledException)
+        finally
         {
-            _host.Logger.DrainTimedOut(_dispatcher.Running, InFlight);
-        }
-
-        _guests.ForEach(static guest => guest.Close());
-        foreach (var message in _libraryDispatcher.Close().Concat(_dispatcher.Close()))
-        {
-            _invocation.Finish(message, Answer.Refused(Refusal.Stopping));
-            message.Answers?.Send(mayDefer: false);
-        }
-
-        _lanes.SendRemaining();
-        await _backgroundWork.WhenIdle()
-            .WaitAsync(FinalAnswersTimeout, _host.TimeProvider, CancellationToken.None)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // other threads may still be sending answers
-        _stopped = true;
-        _invocation.Stop();
-        _lanes.Close();
-        _legacySender.Close();
-        _parts.Close();
-    }
-
-    private static ValueTask<MessagePayload> WithoutReply(ValueTask running)
-    {
-        if (!running.IsCompletedSuccessfully)
-        {
-            return AwaitAsync(running);
-        }
-
-        running.GetAwaiter().GetResult(); // observes the result, so that a pooled source can be reused
-        return default;
-
-        static async ValueTask<MessagePayload> AwaitAsync(ValueTask running)
-        {
-            await running.ConfigureAwait(false);
-            return default;
+            MessagePayload.Return(buffer);
         }
     }
 
-    internal void ThrowIfStopping()
-    {
-        if (_stopping)
-        {
-            throw new GossipStoppedException();
-        }
+    /// <summary>Sends a payload with a type number to one node, and returns at once.</summary>
+    /// <param name="to">The recipient. A node never sends to itself.</param>
+    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
+    /// <param name="payload">The content. Do not change its bytes afterwards.</param>
+    /// <returns><inheritdoc cref="IGossipMessaging.TryPost" path="/returns/node()"/></returns>
+    /// <remarks><inheritdoc cref="IGossipMessaging.TryPost" path="/remarks/node()"/></remarks>
+    /// <exception cref="MessageTypeException">The type number is out of range.</exception>
+    /// <exception cref="MessageTooLargeException">The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>.</exception>
+    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
+    /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
+    public bool TryPost(NodeId to, int type, MessagePayload payload) =>
+        _calls.TryPostDirect(to, MessageTypeNumber.Checked(type), payload) ?? _calls.PostViaSend(to, type, payload);
 
-        _host.ThrowIfNotMember();
+    /// <inheritdoc/>
+    [OverloadResolutionPriority(-1)] // a first argument of `default` is a NodeId
+    public async Task<TReply> RequestAsync<TRequest, TReply>(
+        Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
+        await RequestAsync<TRequest, TReply>(_calls.ChooseOne(target), request, options, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    [OverloadResolutionPriority(-1)]
+    public async Task<MessagePayload> RequestAsync(
+        Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
+        await RequestAsync(_calls.ChooseOne(target), type, payload, options, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TRequest, TReply>(
+        Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        _ = _types.NumberOf<TReply>();
+        var (type, payload) = _types.Encode(request);
+        return _calls.GatherAsync<TReply>(target, type, payload, reply => _types.Decode<TReply>(reply), options, cancellationToken);
+    }
+
+    /// <summary>Sends a request with a type number to all members of a target. See <see cref="RequestEachAsync{TRequest, TReply}"/>.</summary>
+    /// <inheritdoc cref="IGossipMessaging.RequestEachAsync"/>
+    /// <exception cref="MessageTypeException">The type number is out of range.</exception>
+    public IAsyncEnumerable<GatheredReply<MessagePayload>> RequestEachAsync(
+        Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        return _calls.GatherAsync(target, MessageTypeNumber.Checked(type), payload, static reply => reply, options, cancellationToken);
+    }
+
+    /// <summary>
+    /// Adds a middleware for all messages, requests and publications that the node sends, and for streams that it opens. Middleware runs in the order in
+    /// which it was added.
+    /// </summary>
+    /// <param name="middleware">The middleware.</param>
+    /// <remarks>While no middleware is registered, the pipeline allocates no memory.</remarks>
+    /// <returns>
+    /// A registration that removes the middleware when it is disposed. Messages that are already in the pipeline still pass through the middleware.
+    /// </returns>
+    public IDisposable UseOutbound(OutboundMiddleware middleware)
+    {
+        ArgumentNullException.ThrowIfNull(middleware);
+        return Service.Outbound.Add(middleware);
     }
 }

@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 /// <summary>The counters and gauges of messaging. The histograms are in <see cref="MessagingInstruments"/>.</summary>
 internal static class MessagingMetrics
 {
-    public static void Register(NodeMeter meter, GossipMessaging messages, MessagingCounters counters)
+    public static void Register(NodeMeter meter, MessagingService messages, MessagingCounters counters)
     {
         meter.Counter("gossip.messages.sent", "{message}",
             "Application messages and requests sent, counted once per target. A broadcast by gossip counts once.", () => counters.Sent);
@@ -26,6 +26,6 @@ internal static class MessagingMetrics
         meter.Gauge("gossip.handlers.running", "{handler}", "Handler calls in progress.", () => messages.RunningHandlers);
         meter.Gauge("gossip.messages.pending", "{message}", "Sent reliable messages and requests that are waiting for an answer.", () => messages.InFlight);
         meter.Gauge("gossip.handlers.waiting", "{message}", "Received messages that are queued for a handler.", MessagingInstruments.TypeTag,
-            () => messages.WaitingByType.Select(handler => (counters.Instruments!.LabelOf(handler.Type), handler.Waiting)));
+            () => messages.Handlers.Waiting.Select(handler => (counters.Instruments!.LabelOf(handler.Type), handler.Waiting)));
     }
 }

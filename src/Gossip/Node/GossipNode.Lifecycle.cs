@@ -137,7 +137,7 @@ public sealed partial class GossipNode
     /// <returns>A task that completes when everything is closed.</returns>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
-        Messages.ExcludeCurrentHandlerFromDrain();
+        Messages.Service.ExcludeCurrentHandlerFromDrain();
         Streams.Handlers.ExcludeCaller();
 
         // Cancels any start, join or leave that is in progress.
@@ -249,7 +249,7 @@ public sealed partial class GossipNode
         var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var random = new SeededRandom(RandomSeed);
         var runtime = NodeSetup.CreateRuntime(_options, storedId, plan, Keys, random, _context, StopInBackground);
-        runtime.Add(Messages, Topics, Streams.Service);
+        runtime.Add(Messages.Service, Topics, Streams.Service);
         _context.Attach(runtime);
         if (_options.Table is { } table)
         {

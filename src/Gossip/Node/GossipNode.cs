@@ -52,17 +52,17 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         _context.Meter.Counter(
             "gossip.network.refused", "{item}", "Datagrams and connections refused because their source is outside AllowedNetworks.", () => Gate.Refused);
         Messages = new GossipMessaging(_context, options.MessageTypes, options.Messaging);
-        Topics = new GossipTopics(_context, Messages, options.Messaging);
-        Streams = new GossipStreams(_context, options.Streaming, Messages);
+        Topics = new GossipTopics(_context, Messages.Service, options.Messaging);
+        Streams = new GossipStreams(_context, options.Streaming, Messages.Service);
         Locks = new GossipLocks(_context, GetCoordinationAsync);
         Store = new GossipStore(_context, GetCoordinationAsync, options.MessageTypes);
         _registerMetrics = new RegisterMetrics(_context);
-        var distributor = new KeyDistributor(_context, Messages);
+        var distributor = new KeyDistributor(_context, Messages.Service);
         Keys = new GossipKeys(KeyRing.Parse(options.EncryptionKeys), distributor);
         distributor.Serve(Keys, options.AllowKeyChanges);
-        _explanations = new Explanations(_context, Messages);
-        _activities = new Activities(_context, Messages);
-        _updates = new RemoteUpdates(_context, Messages);
+        _explanations = new Explanations(_context, Messages.Service);
+        _activities = new Activities(_context, Messages.Service);
+        _updates = new RemoteUpdates(_context, Messages.Service);
         _updates.Serve(options.AllowUpdates, options.MaxMetadataBytes);
     }
 

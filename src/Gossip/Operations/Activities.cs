@@ -1,3 +1,4 @@
+using Gossip.Messaging;
 using Gossip.Runtime;
 
 namespace Gossip.Operations;
@@ -11,12 +12,12 @@ internal sealed class Activities
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(2);
 
     private readonly NodeContext _node;
-    private readonly GossipMessaging _messages;
+    private readonly MessagingService _messages;
 
-    public Activities(NodeContext node, GossipMessaging messages)
+    public Activities(NodeContext node, MessagingService messages)
     {
         (_node, _messages) = (node, messages);
-        messages.AddHandler(ActivityMessageType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(Capture().Encode())));
+        messages.Handlers.Add(ActivityMessageType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(Capture().Encode())));
     }
 
     public async Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken)

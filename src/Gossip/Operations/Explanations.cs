@@ -29,12 +29,12 @@ internal sealed class Explanations
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     private readonly NodeContext _node;
-    private readonly GossipMessaging _messages;
+    private readonly MessagingService _messages;
 
-    public Explanations(NodeContext node, GossipMessaging messages)
+    public Explanations(NodeContext node, MessagingService messages)
     {
         (_node, _messages) = (node, messages);
-        messages.AddHandler(ExplainMessageType, MessageVerb.Request, HandleRequestAsync);
+        messages.Handlers.Add(ExplainMessageType, MessageVerb.Request, HandleRequestAsync);
     }
 
     public async Task<Explanation?> ExplainAsync(NodeId id, CancellationToken cancellationToken)

@@ -9,7 +9,7 @@ namespace Gossip.Operations;
 /// Sends encryption key changes to other members, and handles the key changes that they send. These are internal requests of the library, so middleware and
 /// hooks never see their content.
 /// </summary>
-internal sealed class KeyDistributor(INodeContext node, GossipMessaging messages) : IKeyCluster
+internal sealed class KeyDistributor(INodeContext node, MessagingService messages) : IKeyCluster
 {
     /// <summary>The reserved message type number for a key change. The reply is a <see cref="KeyReport"/>.</summary>
     public const int KeyChangeMessageType = 32;
@@ -23,7 +23,7 @@ internal sealed class KeyDistributor(INodeContext node, GossipMessaging messages
 
     /// <summary>Lets other members list the keys, and change them if that is allowed.</summary>
     public void Serve(GossipKeys keys, bool allowsChanges) =>
-        messages.AddHandler(KeyChangeMessageType, MessageVerb.Request, (context, _) => ValueTask.FromResult(HandleRequest(context, keys, allowsChanges)));
+        messages.Handlers.Add(KeyChangeMessageType, MessageVerb.Request, (context, _) => ValueTask.FromResult(HandleRequest(context, keys, allowsChanges)));
 
     public async Task<(KeyReport? Report, GossipException? Error)> SendRequestAsync(
         NodeInstance member, KeyRequest request, CancellationToken cancellationToken)

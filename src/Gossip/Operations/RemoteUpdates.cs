@@ -4,7 +4,7 @@ using Gossip.Runtime;
 namespace Gossip.Operations;
 
 /// <summary>Asks other members to change their tags and metadata, and makes the changes that they ask for.</summary>
-internal sealed class RemoteUpdates(NodeContext node, GossipMessaging messages)
+internal sealed class RemoteUpdates(NodeContext node, MessagingService messages)
 {
     /// <summary>The reserved message type number for a request to change another node's tags and metadata.</summary>
     private const int UpdateMessageType = 35;
@@ -22,7 +22,7 @@ internal sealed class RemoteUpdates(NodeContext node, GossipMessaging messages)
 
         try
         {
-            await messages.RequestWithoutMiddlewareAsync(
+            await messages.Sender.RequestReplyAsync(
                 member, UpdateMessageType, MessagePayload.FromBytes(update.Encode()), RemoteUpdateOptions, cancellationToken).ConfigureAwait(false);
         }
         catch (NoHandlerException e)
@@ -31,7 +31,7 @@ internal sealed class RemoteUpdates(NodeContext node, GossipMessaging messages)
         }
     }
 
-    public void Serve(bool allowsUpdates, int maxBytes) => messages.AddHandler(UpdateMessageType, MessageVerb.Request, async (context, cancellationToken) =>
+    public void Serve(bool allowsUpdates, int maxBytes) => messages.Handlers.Add(UpdateMessageType, MessageVerb.Request, async (context, cancellationToken) =>
     {
         await ApplyRemoteUpdateAsync(context.Payload.Encoded, allowsUpdates, maxBytes, cancellationToken).ConfigureAwait(false);
         return MessagePayload.Empty;

@@ -7,9 +7,9 @@ namespace Gossip;
 /// <inheritdoc cref="IGossipStreams"/>
 public sealed class GossipStreams : IGossipStreams
 {
-    private readonly GossipMessaging _messages;
+    private readonly MessagingService _messages;
 
-    internal GossipStreams(INodeContext host, StreamingOptions options, GossipMessaging messages)
+    internal GossipStreams(INodeContext host, StreamingOptions options, MessagingService messages)
     {
         _messages = messages;
         Handlers = new StreamHandlers(host, messages);

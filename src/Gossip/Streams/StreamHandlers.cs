@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
+using Gossip.Messaging;
 using Gossip.Runtime;
 
 namespace Gossip.Streams;
 
 /// <summary>Holds the handlers for incoming streams, and runs them. Thread-safe.</summary>
-internal sealed class StreamHandlers(INodeContext host, GossipMessaging messages)
+internal sealed class StreamHandlers(INodeContext host, MessagingService messages)
 {
     private readonly ConcurrentDictionary<int, Func<GossipStream, CancellationToken, Task>> _handlers = new();
     private readonly AsyncLocal<GossipStream?> _currentStream = new(); // the stream whose handler is running in the current async flow

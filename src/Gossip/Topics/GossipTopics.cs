@@ -19,7 +19,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
     private readonly INodeContext _host;
     private readonly MessageTypeRegistry _types;
     private readonly MessagingOptions _options;
-    private readonly GossipMessaging _messages;
+    private readonly MessagingService _messages;
     private readonly LocalSubscriptions _local = new();
     private readonly InterestTracker _tracker;
     private readonly InterestAnnouncer _announcer;
@@ -28,7 +28,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
     private readonly TopicPublisher _publisher;
     private readonly CancellationToken _stopped;
 
-    internal GossipTopics(INodeContext host, GossipMessaging messages, MessagingOptions options)
+    internal GossipTopics(INodeContext host, MessagingService messages, MessagingOptions options)
     {
         (_host, _messages, _types, _options, _stopped) = (host, messages, messages.Types, options, messages.Stopped);
         _tracker = new InterestTracker(_host, messages.Sender, _stopped);
@@ -39,12 +39,12 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
             _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
         _localPublications = new LocalPublications(_host, delivery, _options, _stopped);
         _publisher = new TopicPublisher(_host, messages.Sender, _local, _localPublications, _tracker, _types, Counters);
-        messages.AddHandler(TopicMessage.Interests, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnInterests(context)));
-        messages.AddHandler(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnChanges(context)));
-        messages.AddHandler(TopicMessage.GetInterests, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(_local.Encoded)));
-        messages.AddHandler(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnInterestsAsync(context));
-        messages.AddHandler(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnChangesAsync(context));
-        messages.AddHandler(TopicMessage.Publication, MessageVerb.Message, delivery.OnMessageAsync);
+        messages.Handlers.Add(TopicMessage.Interests, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnInterests(context)));
+        messages.Handlers.Add(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnChanges(context)));
+        messages.Handlers.Add(TopicMessage.GetInterests, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(_local.Encoded)));
+        messages.Handlers.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnInterestsAsync(context));
+        messages.Handlers.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnChangesAsync(context));
+        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, delivery.OnMessageAsync);
         messages.AddGuest(this);
         Counters.Register(host.Meter, this, messages.Counters.Instruments!);
     }

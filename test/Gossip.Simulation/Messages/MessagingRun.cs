@@ -102,9 +102,9 @@ internal sealed class MessagingRun
         _world.Happened -= Check;
         foreach (var life in _lives)
         {
-            _world.Counts.Count(Happening.Retry, life.Messages.Counters.Retries);
-            _world.Counts.Count(Happening.Duplicate, life.Messages.Counters.Duplicates);
-            _world.Counts.Count(Happening.Relayed, life.Messages.Counters.Relayed);
+            _world.Counts.Count(Happening.Retry, life.Messages.Service.Counters.Retries);
+            _world.Counts.Count(Happening.Duplicate, life.Messages.Service.Counters.Duplicates);
+            _world.Counts.Count(Happening.Relayed, life.Messages.Service.Counters.Relayed);
         }
 
         foreach (var process in _world.Processes)
@@ -141,7 +141,7 @@ internal sealed class MessagingRun
         && _world.Processes.All(other => other.IsRunning && process.Node.View.Find(other.Node!.Id)?.Instance == other.Node.Instance);
 
     private static bool IsEmpty(GossipNode node) =>
-        node.Messages.InFlight == 0 && node.Messages.RunningHandlers == 0 && node.Messages.PartBytes == 0 && node.Streams.Service.TrackedEntryCount == 0;
+        node.Messages.Service.InFlight == 0 && node.Messages.Service.RunningHandlers == 0 && node.Messages.Service.PartBytes == 0 && node.Streams.Service.TrackedEntryCount == 0;
 
     private async Task DemandAsync(Func<bool> condition, string problem)
     {
@@ -161,9 +161,9 @@ internal sealed class MessagingRun
 
         foreach (var process in _world.Processes)
         {
-            if (process.Node is { } node && (node.Messages.RunningHandlers > 2 * _world.Messaging.HandlerConcurrency || node.Messages.PartBytes > _world.Messaging.HandlerBytes))
+            if (process.Node is { } node && (node.Messages.Service.RunningHandlers > 2 * _world.Messaging.HandlerConcurrency || node.Messages.Service.PartBytes > _world.Messaging.HandlerBytes))
             {
-                throw new ViolationException(Bounds, $"node {process.Index} runs {node.Messages.RunningHandlers} handlers, and keeps {node.Messages.PartBytes} bytes of parts");
+                throw new ViolationException(Bounds, $"node {process.Index} runs {node.Messages.Service.RunningHandlers} handlers, and keeps {node.Messages.Service.PartBytes} bytes of parts");
             }
         }
     }

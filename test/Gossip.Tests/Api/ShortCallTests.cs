@@ -112,7 +112,7 @@ public sealed class ShortCallTests
         Assert.Equal(SendOutcome.Handled, await PublishAsync("number", 42));
         Assert.Equal(SendOutcome.Handled, await PublishAsync("order", new Order("tea", 2)));
         Assert.Equal(SendOutcome.Failed, await PublishAsync("order", "tea"));
-        cluster["a"].Messages.Types.Register<Order>(Ask);
+        cluster["a"].Messages.Service.Types.Register<Order>(Ask);
         Assert.Equal(SendOutcome.Handled, await PublishAsync("order", new Order("milk", 1)));
         Assert.Equal(["hello", "encoded", 42, new Order("tea", 2), new Order("milk", 1)], heard);
 

@@ -30,17 +30,17 @@ public sealed class MessagingMutationTests
             Interlocked.Increment(ref handled);
             return default;
         });
-        var received = b.Messages.Counters;
+        var received = b.Messages.Service.Counters;
         Fuzz.Run($"messaging, ours: {ours}", Golden(a, b), MessageBound, MessageFactor, input =>
         {
             if (PacketHeader.TryRead(input, out var header))
             {
-                b.Messages.OnPacket(header with { ClusterHash = ours ? b.ClusterHash : b.ClusterHash + 1 }, input, null);
+                b.Messages.Service.OnPacket(header with { ClusterHash = ours ? b.ClusterHash : b.ClusterHash + 1 }, input, null);
             }
 
-            b.Messages.OnBroadcast(ours ? a.Self : default, input[Math.Min(input.Length, PacketHeader.Size)..]);
+            b.Messages.Service.OnBroadcast(ours ? a.Self : default, input[Math.Min(input.Length, PacketHeader.Size)..]);
         }, Fuzz.EngineRounds);
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
 
         Assert.Equal(ours, received.Received > 0);
         Assert.Equal(ours, Volatile.Read(ref handled) > 0);

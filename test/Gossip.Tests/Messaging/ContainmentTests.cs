@@ -25,7 +25,7 @@ public class ContainmentTests
 
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
         Assert.Equal(0, a.Failures);
-        Assert.True(a.Messages.Counters.Retries > 0);
+        Assert.True(a.Messages.Service.Counters.Retries > 0);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public class ContainmentTests
         Assert.True((await cluster.Run(handled)).Succeeded);
         Assert.False((await cluster.Run(failed)).Succeeded);
         Assert.True(log.Thrown > 0);
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public class ContainmentTests
 
         Assert.True(a.Messages.TryPost(b.Id, Type, MessagePayload.Empty));
         Assert.True(a.Messages.TryPost(b.Id, Type, MessagePayload.FromText("x")));
-        await cluster.RunUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunUntil(() => a.Messages.Service.InFlight == 0);
 
         Assert.Equal((1, 1), (handled, log.Thrown));
     }
@@ -119,11 +119,11 @@ public class ContainmentTests
         }
 
         cluster.Publish();
-        Assert.Equal(1, node.Messages.KnownPeers);
+        Assert.Equal(1, node.Messages.Service.KnownPeers);
 
         node.Client = null;
         cluster.Publish();
-        Assert.Equal(0, node.Messages.KnownPeers);
+        Assert.Equal(0, node.Messages.Service.KnownPeers);
     }
 
     private sealed class ThrowingLog : ILogger, ILoggerFactory

@@ -71,9 +71,9 @@ public class DeliveryPropertyTests
         Assert.All(results, result => Assert.True(result.Succeeded));
         Assert.Equal(Messages, handled.Count);
         Assert.All(handled.Values, count => Assert.Equal(1, count));
-        var (network, counters) = (cluster.Network, cluster.Nodes[0].Messages.Counters);
+        var (network, counters) = (cluster.Network, cluster.Nodes[0].Messages.Service.Counters);
         Assert.True(network is { Dropped: > 0, Duplicated: > 0, Failed: > 0 } && counters.Retries > 0, "The faults did not happen.");
-        Assert.True(cluster.Nodes[1].Messages.Counters.Duplicates > 0, "Nothing arrived twice.");
+        Assert.True(cluster.Nodes[1].Messages.Service.Counters.Duplicates > 0, "Nothing arrived twice.");
     }
 
     [Theory]
@@ -137,7 +137,7 @@ public class DeliveryPropertyTests
     }
 
     private static Task Settle(TestCluster cluster) =>
-        cluster.RunUntil(() => cluster.Network.IsEmpty && cluster.Nodes.All(node => node.Messages.RunningHandlers == 0));
+        cluster.RunUntil(() => cluster.Network.IsEmpty && cluster.Nodes.All(node => node.Messages.Service.RunningHandlers == 0));
 
     private static MessagePayload Number(int number)
     {

@@ -18,10 +18,10 @@ public class DrainTests
         using var back = a.Messages.Handle(Type, (_, _) => default);
         b.Hanging = 1;
         var incoming = a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         var outgoing = b.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
 
-        var drain = b.Messages.DrainAsync(Token);
+        var drain = b.Messages.Service.DrainAsync(Token);
         await Assert.ThrowsAsync<GossipStoppedException>(() => b.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
         await Assert.ThrowsAsync<GossipStoppedException>(() => b.Messages.RequestAsync(a.Id, Type, MessagePayload.Empty, cancellationToken: Token));
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
@@ -55,7 +55,7 @@ public class DrainTests
         var reading = Task.Run(cluster.Network.Step, Token);
         await started.WaitAsync(Token);
 
-        var drain = b.Messages.DrainAsync(Token);
+        var drain = b.Messages.Service.DrainAsync(Token);
         Assert.False(drain.IsCompleted);
         release.Set();
         await reading;
@@ -86,7 +86,7 @@ public class DrainTests
         var asked = b.Messages.RequestAsync(a.Id, Type, MessagePayload.Empty, cancellationToken: Token);
 
         using var deadline = new CancellationTokenSource();
-        var drain = b.Messages.DrainAsync(deadline.Token);
+        var drain = b.Messages.Service.DrainAsync(deadline.Token);
         Assert.False(drain.IsCompleted);
         cluster.Network.Cut = (_, _, _) => false;
         await deadline.CancelAsync();
@@ -94,7 +94,7 @@ public class DrainTests
         Assert.Equal(SendOutcome.TimedOut, Assert.Single((await own).Targets).Outcome);
         await Assert.ThrowsAsync<RequestTimeoutException>(() => asked);
         await cancelled.Task;
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
         var outcomes = (await cluster.Run(Task.WhenAll(sends))).Select(result => Assert.Single(result.Targets).Outcome);
         Assert.Equal([SendOutcome.Refused, SendOutcome.TimedOut], outcomes.Order());
         Assert.Equal(1, ran);
@@ -103,7 +103,7 @@ public class DrainTests
             Assert.NotEqual(b, from);
             return true;
         };
-        b.Messages.OnViewChanged(b.View);
+        b.Messages.Service.OnViewChanged(b.View);
         cluster.Clock.Advance(TimeSpan.FromMinutes(1));
     }
 }

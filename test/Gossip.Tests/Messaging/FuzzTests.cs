@@ -33,13 +33,13 @@ public class FuzzTests
         {
             var packet = i % 4 == 0 ? Noise(random) : Mutate(random, golden[random.Next(golden.Count)]);
             var header = new PacketHeader(1, PacketKind.Data, 0, b.ClusterHash, random.Next(8) == 0 ? new NodeInstance(new NodeId(99), 1) : a.Self);
-            b.Messages.OnPacket(header, packet, i % 8 == 1 ? null : connection);
-            b.Messages.OnBroadcast(header.Sender, packet.AsSpan(Math.Min(packet.Length, PacketHeader.Size)));
-            b.Messages.OnUndeliverable(a.LocalEndpoint, packet);
+            b.Messages.Service.OnPacket(header, packet, i % 8 == 1 ? null : connection);
+            b.Messages.Service.OnBroadcast(header.Sender, packet.AsSpan(Math.Min(packet.Length, PacketHeader.Size)));
+            b.Messages.Service.OnUndeliverable(a.LocalEndpoint, packet);
         }
 
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
-        var counters = b.Messages.Counters;
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
+        var counters = b.Messages.Service.Counters;
         Assert.True(counters is { Dropped: > 1000, Received: > 10, Refused: > 1000 }, $"{counters.Dropped} {counters.Received} {counters.Refused}");
         var result = await cluster.Run(pending);
         Assert.False(result.Succeeded);

@@ -108,8 +108,8 @@ internal sealed class TestCluster
             }
 
             // Handlers run on other threads: time stands still until they have ended, except those that are meant to hang.
-            var busy = Nodes.Any(node => node.Messages.RunningHandlers > node.Hanging);
-            if (busy || idle++ < (Nodes.Any(static node => node.Messages.IsBusy) ? BusyWaits : 3))
+            var busy = Nodes.Any(node => node.Messages.Service.RunningHandlers > node.Hanging);
+            if (busy || idle++ < (Nodes.Any(static node => node.Messages.Service.IsBusy) ? BusyWaits : 3))
             {
                 await Task.Delay(1, TestContext.Current.CancellationToken);
                 await Task.Yield(); // the end of a delay overtakes work that waits in the thread pool

@@ -119,11 +119,11 @@ internal sealed class TestNetwork(int seed)
 
         if (packet.Fails)
         {
-            packet.From.Messages.OnUndeliverable(packet.To, packet.Bytes);
+            packet.From.Messages.Service.OnUndeliverable(packet.To, packet.Bytes);
         }
         else if (receiver is not null && PacketHeader.TryRead(packet.Bytes, out var header))
         {
-            receiver.Messages.OnPacket(header, packet.Bytes, packet.IsFrame ? new Connection(this, receiver, packet.From.LocalEndpoint) : null);
+            receiver.Messages.Service.OnPacket(header, packet.Bytes, packet.IsFrame ? new Connection(this, receiver, packet.From.LocalEndpoint) : null);
         }
 
         return true;

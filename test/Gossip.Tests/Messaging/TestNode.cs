@@ -26,7 +26,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         TimeProvider = cluster.Clock;
         Views.Publish(new ClusterView(0, Describe(this), [Describe(this)]));
         Messages = new GossipMessaging(this, Types, options ??= new MessagingOptions());
-        Topics = new GossipTopics(this, Messages, options);
+        Topics = new GossipTopics(this, Messages.Service, options);
         Types.Register(200, TestJson.Default.Order);
         Types.Register(201, TestJson.Default.Receipt);
         network.Join(this);
@@ -99,7 +99,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
     {
         var members = nodes.Where(node => node == this || !node.IsClient).OrderBy(node => node.Id).Select(node => Describe(node)).ToImmutableArray();
         Views.Publish(new ClusterView(version, Describe(this), members));
-        Messages.OnViewChanged(View);
+        Messages.Service.OnViewChanged(View);
         ((INodeService)Topics).OnViewChanged(View);
     }
 
@@ -174,7 +174,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         Broadcasted++;
         foreach (var node in Cluster.Nodes)
         {
-            node.Messages.OnBroadcast(Self, envelope.Span);
+            node.Messages.Service.OnBroadcast(Self, envelope.Span);
         }
 
         return ValueTask.FromResult(true);

@@ -37,8 +37,8 @@ public sealed class SeparatedMembersTests
         Assert.All(results, result => Assert.True(result.Succeeded, $"{result.Targets[0]}"));
         Assert.Equal(Enumerable.Range(0, Messages), handled);
         Assert.Equal("re: there?", reply.ReadText());
-        Assert.True(middle.Messages.Counters.Relayed > 0);
-        Assert.Equal(0, middle.Messages.Counters.Received);
+        Assert.True(middle.Messages.Service.Counters.Relayed > 0);
+        Assert.Equal(0, middle.Messages.Service.Counters.Received);
     }
 
     [Fact]
@@ -51,8 +51,8 @@ public sealed class SeparatedMembersTests
         var result = await near.Messages.SendAsync(Target.Node(far.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromSeconds(1) }, Token).AsTask().InTime();
 
         Assert.False(result.Succeeded);
-        Assert.Equal(0, middle.Messages.Counters.Relayed);
-        Assert.Equal(0, far.Messages.Counters.Received);
+        Assert.Equal(0, middle.Messages.Service.Counters.Relayed);
+        Assert.Equal(0, far.Messages.Service.Counters.Received);
     }
 
     private static SendOptions Patient { get; } = new() { Timeout = TimeSpan.FromMinutes(1) };

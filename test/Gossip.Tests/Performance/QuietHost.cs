@@ -17,7 +17,7 @@ internal sealed class QuietHost : StubContext, ITransport, IClientLinks
         (Self, ClusterHash, MaxDatagramSize) = (TestNodes.Instance('a'), TestNodes.Cluster, 1400);
         Views.Publish(new ClusterView(1, Describe('a'), [Describe('a'), Describe('p')]));
         Messages = new GossipMessaging(this, Types, options ?? new MessagingOptions());
-        Messages.OnViewChanged(View);
+        Messages.Service.OnViewChanged(View);
     }
 
     public MessageTypeRegistry Types { get; } = new();
@@ -35,7 +35,7 @@ internal sealed class QuietHost : StubContext, ITransport, IClientLinks
     {
         var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Data, 0, ClusterHash, Peer);
         var size = DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(Self, sequence), body);
-        Messages.OnPacket(header, packet[..size], connection: null);
+        Messages.Service.OnPacket(header, packet[..size], connection: null);
     }
 
     public bool TrySendDatagram(in NodeEndpoint to, ReadOnlySpan<byte> packet)

@@ -195,7 +195,7 @@ public sealed class KeyRotationTests
 
         // A request is answered with a refusal only.
         var order = new Gossip.Security.KeyRequest(Gossip.Security.KeyAction.List, default).Encode();
-        var (_, answer) = await a.Messages.SendLibraryRequestAsync(b.Id, Gossip.Operations.KeyDistributor.KeyChangeMessageType, MessagePayload.FromBytes(order), TimeSpan.FromMilliseconds(50), Cancellation);
+        var (_, answer) = await a.Messages.Service.SendLibraryRequestAsync(b.Id, Gossip.Operations.KeyDistributor.KeyChangeMessageType, MessagePayload.FromBytes(order), TimeSpan.FromMilliseconds(50), Cancellation);
         Assert.NotEqual(SendOutcome.Handled, answer.Outcome);
     }
 

@@ -25,7 +25,7 @@ internal sealed class HandlerTable
 
     /// <summary>Adds a handler until the returned registration is disposed.</summary>
     /// <exception cref="MessageTypeException">The type already has a handler of this kind (message or request).</exception>
-    public IDisposable Add(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options, InlineHandler? inline = null)
+    public IDisposable Add(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null, InlineHandler? inline = null)
     {
         var entry = new HandlerEntry(handler, HandlerOptions.Validate(options)) { Inline = inline };
         return _handlers.TryAdd(Key(type, verb), entry)

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip;
@@ -29,7 +30,7 @@ public static class MiddlewareExtensions
         ArgumentNullException.ThrowIfNull(isAllowed);
         MessageTypeNumber.Checked(type);
         return messages.Use((context, next, cancellationToken) =>
-            context.Type != type || context.Verb == MessageVerb.Stream || isAllowed(context, messages.FindMember(context.Sender))
+            context.Type != type || context.Verb == MessageVerb.Stream || isAllowed(context, messages.Service.FindMember(context.Sender))
                 ? next(context, cancellationToken)
                 : throw new UnauthorizedAccessException($"Messages of type {type} are not allowed from {context.Sender}."));
     }
@@ -64,14 +65,14 @@ public static class MiddlewareExtensions
         ArgumentNullException.ThrowIfNull(logger);
         return messages.Use(async (context, next, cancellationToken) =>
         {
-            var start = messages.Time.GetTimestamp();
+            var start = messages.Service.Time.GetTicks();
             try
             {
                 var reply = await next(context, cancellationToken).ConfigureAwait(false);
                 if (logger.IsEnabled(level))
                 {
                     logger.Handled(
-                        level, context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Time.GetElapsedTime(start).TotalMilliseconds);
+                        level, context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Service.Time.Since(start).TotalMilliseconds);
                 }
 
                 return reply;
@@ -79,7 +80,7 @@ public static class MiddlewareExtensions
             catch (Exception error)
             {
                 logger.NotHandled(
-                    context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Time.GetElapsedTime(start).TotalMilliseconds, error);
+                    context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Service.Time.Since(start).TotalMilliseconds, error);
                 throw;
             }
         });
@@ -99,7 +100,7 @@ public static class MiddlewareExtensions
         var durations = meter.CreateHistogram<double>("gossip.handler.duration", "s", "Duration of handlers.");
         return messages.Use(async (context, next, cancellationToken) =>
         {
-            var start = messages.Time.GetTimestamp();
+            var start = messages.Service.Time.GetTicks();
             string? error = null;
             try
             {
@@ -122,7 +123,7 @@ public static class MiddlewareExtensions
                     tags.Add("error.type", error);
                 }
 
-                durations.Record(messages.Time.GetElapsedTime(start).TotalSeconds, tags);
+                durations.Record(messages.Service.Time.Since(start).TotalSeconds, tags);
             }
         });
     }
@@ -148,7 +149,7 @@ public static class MiddlewareExtensions
                 return await next(context, cancellationToken).ConfigureAwait(false); // streams are exempt, because they may stay open indefinitely
             }
 
-            using var timeoutCts = new CancellationTokenSource(limit, messages.Time);
+            using var timeoutCts = new CancellationTokenSource(limit, messages.Service.Time);
             using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token, cancellationToken);
             try
             {

@@ -91,6 +91,25 @@ internal sealed class MessageSender(
             peer.TryPost(new LaneMessage(MessageMode.Reliable, type, payload, timeout), timeout);
     }
 
+    /// <summary>Sends a request to one node, and returns the reply. Throws for any other outcome.</summary>
+    public async Task<MessagePayload> RequestReplyAsync(
+        NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
+    {
+        var (target, answer) = options.IsIdempotent
+            ? await RequestWithRetryAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false)
+            : await RequestAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
+        return answer.Outcome switch
+        {
+            SendOutcome.Handled => answer.Reply,
+            SendOutcome.NoHandler => throw new NoHandlerException(target, type),
+            SendOutcome.Failed => throw new RemoteHandlerException(target, answer.ErrorType ?? nameof(Exception), answer.Error ?? ""),
+            SendOutcome.Refused when Refusal.IsUnknownEncoding(answer.Error) => throw new UnknownEncodingException(target, answer.Error!),
+            SendOutcome.Refused => throw new RequestRefusedException(target, answer.Error),
+            SendOutcome.TimedOut => throw new RequestTimeoutException(target, options.Timeout),
+            _ => throw new MemberUnreachableException(target, answer.Error),
+        };
+    }
+
     /// <summary>Sends a request to one node. Cancellation by the caller is passed on to the remote handler.</summary>
     public ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken) => GossipTracing.HasListeners

@@ -36,11 +36,11 @@ public sealed class DatagramInboxTests
             await a.Messages.SendAsync(Target.Node(b.Id), i % 3 == 0 ? Inline : Queued, MessagePayload.FromBytes(BitConverter.GetBytes(i)), BestEffort, Token);
         }
 
-        await cluster.RunUntil(() => inline.Count + queued.Count >= Messages && b.Messages.Counters.Duplicates == cluster.Network.Datagrams);
+        await cluster.RunUntil(() => inline.Count + queued.Count >= Messages && b.Messages.Service.Counters.Duplicates == cluster.Network.Datagrams);
 
         Assert.Equal(Enumerable.Range(1, Messages), inline.Concat(queued.Select(static message => message.Number)).Order());
         Assert.All(queued, static message => Assert.Equal((ulong)message.Number, message.Id));
-        Assert.Equal(Messages, a.Messages.Counters.Sent);
+        Assert.Equal(Messages, a.Messages.Service.Counters.Sent);
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class DatagramInboxTests
         await cluster.RunUntil(() => handled > 0);
 
         Assert.InRange(handled, 1500, 2100); // 2 MiB
-        Assert.Equal(Messages - handled, b.Messages.Counters.Dropped);
+        Assert.Equal(Messages - handled, b.Messages.Service.Counters.Dropped);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class DatagramInboxTests
 
         Assert.True(a.DoDeferred() && cluster.Network.Step() && cluster.Network.Step());
         await arrived.Task.InTime();
-        var draining = b.Messages.DrainAsync(Token);
+        var draining = b.Messages.Service.DrainAsync(Token);
         Assert.Equal(0, inline);
 
         await cluster.Run(draining);

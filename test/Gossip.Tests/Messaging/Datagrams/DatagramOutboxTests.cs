@@ -91,7 +91,7 @@ public sealed class DatagramOutboxTests
         await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, BestEffort, Token);
         Assert.Equal(1, cluster.Network.Datagrams);
 
-        await a.Messages.DrainAsync(Token);
+        await a.Messages.Service.DrainAsync(Token);
 
         Assert.Equal(2, cluster.Network.Datagrams);
     }

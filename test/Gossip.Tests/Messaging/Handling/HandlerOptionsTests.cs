@@ -40,10 +40,10 @@ public class HandlerOptionsTests
         using var other = b.Messages.Handle(Type + 1, (_, _) => default);
 
         var sends = Enumerable.Range(0, 10).Select(_ => Send(a, b, MessagePayload.Empty)).ToArray();
-        await cluster.RunUntil(() => running == limit && b.Messages.Counters.Received == 10);
+        await cluster.RunUntil(() => running == limit && b.Messages.Service.Counters.Received == 10);
         b.Hanging = limit;
         Assert.True((await cluster.Run(a.Messages.SendAsync(Target.All, Type + 1, MessagePayload.Empty, cancellationToken: Token).AsTask())).Succeeded);
-        Assert.Equal(limit, b.Messages.RunningHandlers);
+        Assert.Equal(limit, b.Messages.Service.RunningHandlers);
 
         b.Hanging = 0;
         release.SetResult();
@@ -137,7 +137,7 @@ public class HandlerOptionsTests
         cluster.Network.Cut = (_, _, packet) => packet.AsSpan().IndexOf("lost"u8) >= 0;
         var lost = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("lost"), new SendOptions { Timeout = TimeSpan.FromSeconds(3) }, Token).AsTask();
         var next = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("next"), Patient, Token).AsTask();
-        await cluster.RunUntil(() => cluster.Network.IsEmpty && !b.Messages.IsBusy);
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && !b.Messages.Service.IsBusy);
         Assert.Empty(handled);
 
         Assert.Equal(SendOutcome.TimedOut, (await cluster.Run(lost)).Targets[0].Outcome);
@@ -165,7 +165,7 @@ public class HandlerOptionsTests
         var one = SendPatiently("1");
         await cluster.RunUntil(() => Volatile.Read(ref entered));
         var two = SendPatiently("2");
-        await cluster.RunUntil(() => b.Messages.Counters.Received == 2);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Received == 2);
         first.Dispose();
         using var second = b.Messages.Handle(Type, Note(handled), BySender);
         var three = SendPatiently("3");

@@ -26,7 +26,7 @@ public sealed class InlineHandlerTests
             Assert.True(a.Messages.TryPost(b.Id, $"{i}"));
         }
 
-        await cluster.RunWithBriefFaultsUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunWithBriefFaultsUntil(() => a.Messages.Service.InFlight == 0);
 
         Assert.Equal(Enumerable.Range(0, messages).Select(static i => $"{i}"), handled);
     }
@@ -61,14 +61,14 @@ public sealed class InlineHandlerTests
         }))
         {
             a.Messages.TryPost(b.Id, "first");
-            await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
+            await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         }
 
         a.Messages.TryPost(b.Id, "second");
-        await cluster.RunUntil(() => b.Messages.WaitingMessages == 1 || !handled.IsEmpty);
+        await cluster.RunUntil(() => b.Messages.Service.WaitingMessages == 1 || !handled.IsEmpty);
         b.Hanging = 0;
         gate.SetResult();
-        await cluster.RunUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunUntil(() => a.Messages.Service.InFlight == 0);
 
         Assert.Equal(["first", "second"], handled);
     }

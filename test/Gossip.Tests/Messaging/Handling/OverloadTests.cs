@@ -30,10 +30,10 @@ public class OverloadTests
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
         Assert.Equal(new TargetResult(b.Self, SendOutcome.Refused, Refusal.TargetQueueFull), Assert.Single(refused.Targets));
         await cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)); // its handler has a slot of its own
-        var dropped = b.Messages.Counters.Dropped;
+        var dropped = b.Messages.Service.Counters.Dropped;
         await a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, new SendOptions { Delivery = Delivery.BestEffort }, Token);
         await cluster.RunUntil(() => cluster.Network.IsEmpty);
-        Assert.Equal(dropped + 1, b.Messages.Counters.Dropped);
+        Assert.Equal(dropped + 1, b.Messages.Service.Counters.Dropped);
 
         release.SetResult();
         b.Hanging = 0;
@@ -52,7 +52,7 @@ public class OverloadTests
         b.Hanging = 1;
         var payload = MessagePayload.FromBytes(new byte[(GossipMessaging.MaxMessageSize / 2) + 1]);
         var first = a.Messages.SendAsync(Target.All, Type, payload, cancellationToken: Token).AsTask();
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, payload, cancellationToken: Token).AsTask());
         Assert.Equal(Refusal.TargetBufferFull, Assert.Single(refused.Targets).Error);
         release.SetResult();
@@ -71,12 +71,12 @@ public class OverloadTests
         using var work = b.Messages.Handle(Type + 1, (_, _) => default);
         b.Hanging = 1;
         var stuck = a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         var sends = Enumerable.Range(0, 200).Select(_ => a.Messages.SendAsync(Target.All, Type + 1, MessagePayload.Empty, cancellationToken: Token).AsTask());
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
         Assert.Equal(SendOutcome.TimedOut, Assert.Single((await cluster.Run(stuck)).Targets).Outcome);
         release.SetResult();
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
     }
 
     [Fact]
@@ -94,8 +94,8 @@ public class OverloadTests
         b.Hanging = slots;
         var patient = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
         var sends = Enumerable.Range(0, waiting).SelectMany(_ => new[] { Type, Type + 1 }.Select(type => a.Messages.SendAsync(Target.All, type, MessagePayload.Empty, patient, Token).AsTask())).ToArray();
-        await cluster.RunUntil(() => b.Messages.Counters.Received == sends.Length);
-        Assert.Equal(slots, b.Messages.RunningHandlers);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Received == sends.Length);
+        Assert.Equal(slots, b.Messages.Service.RunningHandlers);
 
         await cluster.Run(Task.WhenAll(Enumerable.Range(0, 20).Select(_ => a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token))));
 
@@ -114,7 +114,7 @@ public class OverloadTests
         using var handler = b.Messages.Handle(Type, async (_, _) => await release.Task);
         b.Hanging = messages;
         var sends = Send(a, b, messages);
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == messages);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == messages);
         b.Hanging = 0;
         release.SetResult();
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
@@ -134,8 +134,8 @@ public class OverloadTests
         });
         b.Hanging = messages;
         var sends = Send(a, b, messages);
-        await cluster.RunUntil(() => b.Messages.Counters.Received == messages);
-        var running = b.Messages.RunningHandlers;
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Received == messages);
+        var running = b.Messages.Service.RunningHandlers;
         b.Hanging = 0;
         release.Set();
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
@@ -153,7 +153,7 @@ public class OverloadTests
         b.Hanging = 1;
         var large = MessagePayload.FromBytes(new byte[GossipMessaging.MaxMessageSize]);
         var first = a.Messages.SendAsync(Target.All, Type, large, cancellationToken: Token).AsTask();
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         var second = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask());
         Assert.Equal(SendOutcome.Refused, Assert.Single(second.Targets).Outcome);
         release.SetResult();
@@ -181,7 +181,7 @@ public class OverloadTests
         var results = await cluster.Run(Task.WhenAll(sends));
         Assert.All(results, result => Assert.Equal(SendOutcome.TimedOut, Assert.Single(result.Targets).Outcome));
         release.SetResult();
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
         Assert.Equal(0, late);
     }
 

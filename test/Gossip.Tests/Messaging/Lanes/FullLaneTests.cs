@@ -50,7 +50,7 @@ public class FullLaneTests
         await cluster.Run(Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, Token)); // the frames are acknowledged
         cluster.Network.Cut = (from, _, _) => from == b;
         release.SetResult();
-        await cluster.RunUntil(() => b.Messages.WaitingMessages == 0 && b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.WaitingMessages == 0 && b.Messages.Service.RunningHandlers == 0);
         a.State = MemberState.Dead;
         b.See(version: 100, cluster.Nodes);
         a.State = MemberState.Alive;

@@ -21,7 +21,7 @@ public class LaneMemoryTests
         });
         cluster.Network.Cut = (from, _, _) => from == b; // so that the message is sent again
         var send = a.Messages.SendAsync(Target.Node(b.Id), TestCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
-        await cluster.RunUntil(() => Volatile.Read(ref handled) == 1 && b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => Volatile.Read(ref handled) == 1 && b.Messages.Service.RunningHandlers == 0);
 
         b.See(version: 100, [b]);
         cluster.Network.Cut = (_, _, _) => false;

@@ -29,7 +29,7 @@ public class PlantedFaultTests
         await cluster.Run(Task.WhenAll(Enumerable.Range(0, messages).Select(i => SendAsync(a, b, $"{i}"))));
         cluster.Network.Faults = new Faults { Drop = 0.3 }; // so that some are sent again
         await cluster.Run(Task.WhenAll(Enumerable.Range(messages, messages).Select(i => SendAsync(a, b, $"{i}"))));
-        await cluster.RunUntil(() => cluster.Network.IsEmpty && b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && b.Messages.Service.RunningHandlers == 0);
 
         Assert.Equal(planted, handled.Distinct(StringComparer.Ordinal).Count() < handled.Count);
     }
@@ -47,9 +47,9 @@ public class PlantedFaultTests
         using var handler = Note(b, []);
         b.Hanging = 1;
         var slow = a.Messages.SendAsync(Target.Node(b.Id), Type + 1, MessagePayload.Empty, cancellationToken: Token).AsTask();
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         Assert.True((await cluster.Run(SendAsync(a, b, "quick"))).Succeeded);
-        await cluster.RunUntil(() => cluster.Network.IsEmpty && (a.Messages.InFlight > 0 || slow.IsCompleted)); // another thread completes the task of an answered send
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && (a.Messages.Service.InFlight > 0 || slow.IsCompleted)); // another thread completes the task of an answered send
 
         Assert.Equal(planted, slow.IsCompleted);
         b.Hanging = 0;

@@ -61,10 +61,10 @@ public sealed class LegacyReceiverTests
                 missing++;
             }
 
-            Assert.Equal(arrived.Count(number => number < missing), Receiver.Messages.Counters.Received);
+            Assert.Equal(arrived.Count(number => number < missing), Receiver.Messages.Service.Counters.Received);
         }
 
-        await _cluster.RunUntil(() => _handled.Count == Receiver.Messages.Counters.Received);
+        await _cluster.RunUntil(() => _handled.Count == Receiver.Messages.Service.Counters.Received);
         Assert.Equal(arrived.Take(_handled.Count), _handled);
     }
 
@@ -116,14 +116,14 @@ public sealed class LegacyReceiverTests
         Arrive(4, oldest: 1, size: Size); // has room again
 
         Assert.Equal([(3UL, SendOutcome.Refused, Refusal.TargetBufferFull), (2UL, SendOutcome.Refused, Refusal.Expired)], _receipts);
-        Assert.Equal(0, Receiver.Messages.Counters.Received);
+        Assert.Equal(0, Receiver.Messages.Service.Counters.Received);
     }
 
     [Fact]
     public async Task Held_message_is_refused_when_the_node_stops()
     {
         Arrive(2, oldest: 1);
-        await Receiver.Messages.DrainAsync(TestContext.Current.CancellationToken);
+        await Receiver.Messages.Service.DrainAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal([(2UL, SendOutcome.Refused, Refusal.Stopping)], _receipts);
     }

@@ -106,10 +106,10 @@ public class OutboundMiddlewareTests
         });
         b.Hanging = 1;
         var blocking = a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token);
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 1);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
         var again = AskAsync();
-        await cluster.RunUntil(() => b.Messages.Counters.Refused >= 3);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Refused >= 3);
         Assert.False(again.IsCompleted);
 
         b.Hanging = 0;

@@ -42,7 +42,7 @@ public class PartSenderTests
 
         Assert.True(result.Succeeded, string.Join(", ", result.Targets));
         Assert.Equal(cluster.Nodes.Skip(1).ToDictionary(node => node.Id, _ => 1), handled);
-        Assert.All(cluster.Nodes, node => Assert.Equal(0, node.Messages.PartBytes));
+        Assert.All(cluster.Nodes, node => Assert.Equal(0, node.Messages.Service.PartBytes));
     }
 
     [Theory]
@@ -77,7 +77,7 @@ public class PartSenderTests
             b.Id, Type, MessagePayload.FromBytes(question), new RequestOptions { Timeout = TimeSpan.FromMinutes(5) }, Token));
 
         Assert.True(reply.ReadBytes().Span.SequenceEqual(answer));
-        Assert.Equal((0, 0), (a.Messages.PartBytes, b.Messages.PartBytes));
+        Assert.Equal((0, 0), (a.Messages.Service.PartBytes, b.Messages.Service.PartBytes));
     }
 
     [Theory]
@@ -140,9 +140,9 @@ public class PartSenderTests
         var target = Assert.Single(result.Targets);
         Assert.Equal(SendOutcome.Refused, target.Outcome);
         Assert.Contains(option, target.Error, StringComparison.Ordinal);
-        Assert.True(b.Messages.PartBytes <= GossipMessaging.MaxMessageSize);
+        Assert.True(b.Messages.Service.PartBytes <= GossipMessaging.MaxMessageSize);
         cluster.Clock.Advance(2 * PartStore.RetentionTime);
-        Assert.Equal(0, b.Messages.PartBytes);
+        Assert.Equal(0, b.Messages.Service.PartBytes);
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public class PartSenderTests
         var result = await cluster.Run(cluster.Nodes[0].Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[Large]), Patient, Token).AsTask());
 
         Assert.Equal(SendOutcome.NoHandler, Assert.Single(result.Targets).Outcome);
-        Assert.Equal(0, cluster.Nodes[1].Messages.PartBytes);
+        Assert.Equal(0, cluster.Nodes[1].Messages.Service.PartBytes);
     }
 
     [Theory]

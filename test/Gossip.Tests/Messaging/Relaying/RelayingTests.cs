@@ -35,8 +35,8 @@ public class RelayingTests
         Assert.True(RelayFrame.TryRead(Assert.Single(sent), out var kind, out var frame));
         Assert.Equal(MessageKind.Relayed, kind);
         Assert.Equal(Question(a.Self, c.Self), frame.Packet.ToArray());
-        Assert.Equal(1, b.Messages.Counters.Relayed);
-        Assert.Equal(2, b.Messages.Counters.Dropped);
+        Assert.Equal(1, b.Messages.Service.Counters.Relayed);
+        Assert.Equal(2, b.Messages.Service.Counters.Dropped);
         Assert.Empty(connection.Sent);
     }
 
@@ -47,10 +47,10 @@ public class RelayingTests
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var nested = Wrap(a.Self, MessageKind.Relay, c.Self, Question(a.Self, c.Self));
 
-        b.Messages.OnPacket(Header(c.Self), Wrap(c.Self, MessageKind.Relayed, b.Self, nested), new Connection());
+        b.Messages.Service.OnPacket(Header(c.Self), Wrap(c.Self, MessageKind.Relayed, b.Self, nested), new Connection());
 
         Assert.Equal(0, cluster.Network.Frames);
-        Assert.Equal(0, b.Messages.Counters.Relayed);
+        Assert.Equal(0, b.Messages.Service.Counters.Relayed);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public class RelayingTests
         Ask(b, a.Self, question, c.Self with { Generation = 1 }, connection);
 
         Assert.Equal(2, connection.Sent.Count);
-        Assert.Equal(2, b.Messages.Counters.Relayed);
+        Assert.Equal(2, b.Messages.Service.Counters.Relayed);
         Assert.All(connection.Sent, packet =>
         {
             Assert.True(RelayFrame.TryRead(packet, out var kind, out var frame));
@@ -91,7 +91,7 @@ public class RelayingTests
         var result = await cluster.Run(a.Messages.SendAsync(Target.Node(c.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
 
         Assert.Equal(SendOutcome.Unreachable, Assert.Single(result.Targets).Outcome);
-        Assert.Equal(0, b.Messages.Counters.Relayed);
+        Assert.Equal(0, b.Messages.Service.Counters.Relayed);
     }
 
     [Fact]
@@ -108,13 +108,13 @@ public class RelayingTests
         var refused = Refuse(cluster, a, c);
 
         var result = await cluster.Run(a.Messages.SendAsync(Target.Node(c.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
-        c.Messages.OnPacket(Header(a.Self), refused[0], new Connection());
-        await cluster.RunUntil(() => cluster.Network.IsEmpty && c.Messages.RunningHandlers == 0);
+        c.Messages.Service.OnPacket(Header(a.Self), refused[0], new Connection());
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && c.Messages.Service.RunningHandlers == 0);
 
         Assert.True(result.Succeeded, $"{result.Targets[0]}");
         Assert.Equal(1, handled);
-        Assert.Equal(1, c.Messages.Counters.Duplicates);
-        Assert.True(b.Messages.Counters.Relayed >= 2); // there, and the receipt back
+        Assert.Equal(1, c.Messages.Service.Counters.Duplicates);
+        Assert.True(b.Messages.Service.Counters.Relayed >= 2); // there, and the receipt back
     }
 
     /// <summary>A firewall turns away what one sends to the other.</summary>
@@ -129,14 +129,14 @@ public class RelayingTests
             }
 
             refused.Add(packet);
-            sender.Messages.OnUndeliverable(to, packet);
+            sender.Messages.Service.OnUndeliverable(to, packet);
             return true;
         };
         return refused;
     }
 
     private static void Ask(TestNode relay, NodeInstance sender, byte[] packet, NodeInstance target, Connection connection) =>
-        relay.Messages.OnPacket(Header(sender), Wrap(sender, MessageKind.Relay, target, packet), connection);
+        relay.Messages.Service.OnPacket(Header(sender), Wrap(sender, MessageKind.Relay, target, packet), connection);
 
     private static PacketHeader Header(NodeInstance sender) => new(PacketHeader.CurrentVersion, PacketKind.Data, KeyId: 0, ClusterHash: 0xC1, sender);
 

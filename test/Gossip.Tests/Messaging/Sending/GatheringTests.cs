@@ -34,7 +34,7 @@ public class GatheringTests
         Assert.Throws<RequestTimeoutException>(() => by[silent.Self].Reply);
         Assert.Equal([true, false, false, false], cluster.Nodes.Skip(1).Select(node => by[node.Self].Succeeded));
         Assert.Equal(silent.Self, all[^1].Target); // earlier replies were returned earlier
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public class GatheringTests
         });
         Assert.Equal("first", await cluster.Run(FirstAsync()));
         await cluster.Run(givenUp.Task);
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
 
         async Task<string> FirstAsync()
         {

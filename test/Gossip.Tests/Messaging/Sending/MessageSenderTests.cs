@@ -94,7 +94,7 @@ public class MessageSenderTests
         using (b.Messages.Handle(Type, (_, _) => throw new InvalidOperationException("no stock")))
         {
             Assert.Equal(new TargetResult(b.Self, SendOutcome.Failed, "no stock"), await Send());
-            Assert.Equal(1, b.Messages.Counters.HandlerErrors);
+            Assert.Equal(1, b.Messages.Service.Counters.HandlerErrors);
         }
 
         using (b.Messages.Handle(Type, (_, _) => default))
@@ -108,7 +108,7 @@ public class MessageSenderTests
             Assert.Equal(SendOutcome.Unreachable, (await Send()).Outcome);
         }
 
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
 
         async Task<TargetResult> Send() =>
             Assert.Single((await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask())).Targets);
@@ -136,7 +136,7 @@ public class MessageSenderTests
             var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
             cluster.Network.Faults = new Faults { Drop = 1 };
             var send = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask();
-            Assert.Equal(1, a.Messages.InFlight);
+            Assert.Equal(1, a.Messages.Service.InFlight);
             if (state == MemberState.Alive)
             {
                 cluster.Restart(b);
@@ -235,7 +235,7 @@ public class MessageSenderTests
         var send = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: source.Token).AsTask();
         await source.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => send);
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
     [Fact]
@@ -255,7 +255,7 @@ public class MessageSenderTests
         result = await cluster.Run(a.Messages.SendAsync(Target.All, Type, squeezed, cancellationToken: Token).AsTask());
         Assert.StartsWith("unknown compression 99: add it", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
         Assert.Contains("99", (await Assert.ThrowsAsync<UnknownEncodingException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, squeezed, cancellationToken: Token)))).Message, StringComparison.Ordinal);
-        Assert.True(b.Messages.Counters.Refused >= 2);
+        Assert.True(b.Messages.Service.Counters.Refused >= 2);
     }
 
     [Fact]
@@ -323,7 +323,7 @@ public class MessageSenderTests
         var sends = Enumerable.Range(0, 3).Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), new SendOptions { WhenFull = QueueFullMode.Fail }, Token).AsTask()).ToArray();
         Assert.Equal(SendOutcome.Refused, Assert.Single((await sends[2]).Targets).Outcome);
         await cluster.Run(Task.WhenAll(sends));
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public class PostTests
             }
         }
 
-        await cluster.RunWithBriefFaultsUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunWithBriefFaultsUntil(() => a.Messages.Service.InFlight == 0);
 
         Assert.Equal(Enumerable.Range(0, messages).Select(static i => $"{i}"), handled);
     }
@@ -65,8 +65,8 @@ public class PostTests
         {
             Array.ForEach(some, index => ends[index].SetResult());
             open -= some.Length;
-            await cluster.RunUntil(() => a.Messages.InFlight <= open).InTime();
-            Assert.Equal(open, a.Messages.InFlight);
+            await cluster.RunUntil(() => a.Messages.Service.InFlight <= open).InTime();
+            Assert.Equal(open, a.Messages.Service.InFlight);
         }
 
         Assert.Equal(messages, PostUntilRefused(a, b));
@@ -85,7 +85,7 @@ public class PostTests
         var patient = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromHours(1) }, Token).AsTask(); // keeps the frames
         Assert.Equal(messages, PostUntilRefused(a, b));
 
-        await cluster.RunUntil(() => a.Messages.InFlight == 1);
+        await cluster.RunUntil(() => a.Messages.Service.InFlight == 1);
         cluster.Network.Faults = new Faults();
         await cluster.Run(patient);
         await cluster.RunUntil(() => cluster.Network.IsEmpty);
@@ -121,9 +121,9 @@ public class PostTests
         });
 
         Assert.Equal([true, true, false], [Post(), Post(), Post()]);
-        await cluster.RunUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunUntil(() => a.Messages.Service.InFlight == 0);
         Assert.True(Post());
-        await cluster.RunUntil(() => a.Messages.InFlight == 0);
+        await cluster.RunUntil(() => a.Messages.Service.InFlight == 0);
         Assert.Equal(3, handled);
 
         bool Post() => a.Messages.TryPost(b.Id, Type, MessagePayload.Empty);
@@ -167,7 +167,7 @@ public class PostTests
         });
 
         Assert.True(a.Messages.TryPost(b.Id, Type, MessagePayload.Empty));
-        await cluster.Run(a.Messages.DrainAsync(Token));
+        await cluster.Run(a.Messages.Service.DrainAsync(Token));
 
         Assert.Equal(1, handled);
         Assert.Throws<GossipStoppedException>(() => a.Messages.TryPost(b.Id, Type, MessagePayload.Empty));

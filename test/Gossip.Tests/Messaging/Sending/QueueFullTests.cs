@@ -46,7 +46,7 @@ public class QueueFullTests
         Assert.All(sends, send => Assert.False(send.IsCompleted));
         cluster.Network.Faults = new Faults();
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
-        await cluster.RunUntil(() => handled.Count >= 3 && a.Messages.InFlight == 0);
+        await cluster.RunUntil(() => handled.Count >= 3 && a.Messages.Service.InFlight == 0);
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public class QueueFullTests
             Assert.True((await cluster.Run(Send(a, Delivery.Reliable, whenFull))).Succeeded);
         }
 
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public class QueueFullTests
         var waiting = Send(a, Delivery.Reliable, QueueFullMode.Wait);
         using var now = new CancellationTokenSource();
         await now.CancelAsync();
-        await cluster.Run(a.Messages.DrainAsync(now.Token));
+        await cluster.Run(a.Messages.Service.DrainAsync(now.Token));
         Assert.Equal(SendOutcome.TimedOut, (await cluster.Run(waiting)).Targets[0].Outcome);
     }
 

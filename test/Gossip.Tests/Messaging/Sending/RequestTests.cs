@@ -28,7 +28,7 @@ public class RequestTests
         using var raw = b.Messages.HandleRequest(Type, (context, _) => new(MessagePayload.FromText(context.ReadText() + "!")));
         Assert.Equal(new Receipt(7, 42), await cluster.Run(a.Messages.RequestAsync<Order, Receipt>(b.Id, new Order(7, "tea"), cancellationToken: Token)));
         Assert.Equal("hi!", (await cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.FromText("hi"), cancellationToken: Token))).ReadText());
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
     [Fact]
@@ -94,10 +94,10 @@ public class RequestTests
         var body = Envelope.EncodeBody(MessageMode.Request, Type, MessagePayload.Empty, cluster.Clock.GetUtcNow(), null, TimeSpan.FromSeconds(1));
         var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Data, 0, b.ClusterHash, a.Self);
         var packet = new byte[1000];
-        b.Messages.OnPacket(header, packet.AsSpan(0, DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(b.Self, 9), body.Span)), connection);
+        b.Messages.Service.OnPacket(header, packet.AsSpan(0, DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(b.Self, 9), body.Span)), connection);
         await running.Task;
         b.Hanging = byDeadline ? 1 : 0;
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
         Assert.Equal(answers, connection.Sent);
     }
 
@@ -134,9 +134,9 @@ public class RequestTests
         }
 
         await cluster.Run(cancelled.Task);
-        Assert.Equal(0, a.Messages.InFlight);
-        await cluster.RunUntil(() => b.Messages.RunningHandlers == 0);
-        Assert.Equal(0, b.Messages.Counters.HandlerErrors);
+        Assert.Equal(0, a.Messages.Service.InFlight);
+        await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
+        Assert.Equal(0, b.Messages.Service.Counters.HandlerErrors);
     }
 
     [Fact]
@@ -158,7 +158,7 @@ public class RequestTests
         var packet = new byte[200];
         var header = new Gossip.Wire.PacketHeader(1, Gossip.Wire.PacketKind.Data, 0, b.ClusterHash, c.Self);
         var size = Gossip.Messaging.DataPacket.WriteCancel(packet, header, new Gossip.Messaging.DeliveryAddress(b.Self, 1));
-        b.Messages.OnPacket(header, packet.AsSpan(0, size), null);
+        b.Messages.Service.OnPacket(header, packet.AsSpan(0, size), null);
         release.SetResult();
         b.Hanging = 0;
         Assert.Equal("done", (await cluster.Run(request)).ReadText());
@@ -177,7 +177,7 @@ public class RequestTests
             var header = new Gossip.Wire.PacketHeader(1, Gossip.Wire.PacketKind.Data, 0, a.ClusterHash, sender);
             var size = Gossip.Messaging.DataPacket.WriteAnswer(
                 packet, header, Gossip.Wire.MessageKind.Receipt, new Gossip.Messaging.DeliveryAddress(a.Self, 1), new(SendOutcome.Handled));
-            a.Messages.OnPacket(header, packet.AsSpan(0, size), null);
+            a.Messages.Service.OnPacket(header, packet.AsSpan(0, size), null);
         }
 
         Assert.Equal(SendOutcome.TimedOut, Assert.Single((await cluster.Run(send)).Targets).Outcome);

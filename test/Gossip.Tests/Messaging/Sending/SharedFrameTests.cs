@@ -67,8 +67,8 @@ public class SharedFrameTests
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
 
         Assert.Equal(Enumerable.Range(0, Messages), handled);
-        Assert.True(cluster.Network is { Dropped: > 0, Failed: > 0 } && a.Messages.Counters.Retries > 0, "The faults did not happen.");
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.True(cluster.Network is { Dropped: > 0, Failed: > 0 } && a.Messages.Service.Counters.Retries > 0, "The faults did not happen.");
+        Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public class SharedFrameTests
         var handled = RecordHandled(b);
         cluster.Network.Cut = (from, _, _) => from == b;
         var sends = Send(a, b);
-        await cluster.RunUntil(() => handled.Count == Messages && a.Messages.Counters.Retries > 0);
+        await cluster.RunUntil(() => handled.Count == Messages && a.Messages.Service.Counters.Retries > 0);
         Assert.All(sends, send => Assert.False(send.IsCompleted));
         cluster.Network.Cut = (_, _, _) => false;
 
@@ -113,7 +113,7 @@ public class SharedFrameTests
 
         Assert.All(await cluster.Run(Task.WhenAll(sends.Where((_, index) => index % 2 == 1))), result => Assert.True(result.Succeeded));
         Assert.Equal(handled.Distinct().Order(), handled);
-        Assert.Equal(0, a.Messages.InFlight);
+        Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
     [Fact]

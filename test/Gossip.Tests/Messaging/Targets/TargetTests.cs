@@ -47,7 +47,7 @@ public class TargetTests
             {
                 reached.Clear();
                 var result = await cluster.Run(sender.Messages.SendAsync(target, Type, MessagePayload.Empty, options, Token).AsTask());
-                await cluster.RunUntil(() => cluster.Network.IsEmpty && cluster.Nodes.All(node => node.Messages.RunningHandlers == 0));
+                await cluster.RunUntil(() => cluster.Network.IsEmpty && cluster.Nodes.All(node => node.Messages.Service.RunningHandlers == 0));
                 Assert.Equal(expected, reached.Order());
                 Assert.Equal(expected.Select(number => cluster.Nodes[number - 1].Self), result.Targets.Select(each => each.Target));
                 Assert.Equal(expected.Length == 0, result.IsEmpty);
@@ -83,7 +83,7 @@ public class TargetTests
             return default;
         })).ToArray();
         var result = await cluster.Run(sender.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("hi"), BestEffort, Token).AsTask());
-        await cluster.RunUntil(() => handled >= 3 && cluster.Nodes.All(node => node.Messages.RunningHandlers == 0));
+        await cluster.RunUntil(() => handled >= 3 && cluster.Nodes.All(node => node.Messages.Service.RunningHandlers == 0));
         Assert.Equal(3, handled);
         Assert.Equal(3, result.Targets.Length);
         Assert.Equal(1, sender.Broadcasted);
@@ -91,7 +91,7 @@ public class TargetTests
 
         // Too large to be gossiped: to each by itself.
         await cluster.Run(sender.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[2000]), BestEffort, Token).AsTask());
-        await cluster.RunUntil(() => handled >= 6 && cluster.Nodes.All(node => node.Messages.RunningHandlers == 0));
+        await cluster.RunUntil(() => handled >= 6 && cluster.Nodes.All(node => node.Messages.Service.RunningHandlers == 0));
         Assert.Equal((1, 3), (sender.Broadcasted, cluster.Network.Frames));
 
         // A message to some is not for everyone's ears.
@@ -106,11 +106,11 @@ public class TargetTests
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var broadcast = Gossip.Messaging.Envelope.EncodeBroadcast(1, Type, default, default, null).Span;
         using var handler = b.Messages.Handle(Type, (_, _) => default);
-        b.Messages.OnBroadcast(a.Self, broadcast);
-        b.Messages.OnBroadcast(a.Self, broadcast);
-        b.Messages.OnBroadcast(new NodeInstance(new NodeId(999), 1), broadcast);
-        b.Messages.OnBroadcast(b.Self, broadcast);
-        b.Messages.OnBroadcast(a.Self, [0xff]);
-        Assert.Equal((1, 1, 3), (b.Messages.Counters.Received, b.Messages.Counters.Duplicates, b.Messages.Counters.Dropped));
+        b.Messages.Service.OnBroadcast(a.Self, broadcast);
+        b.Messages.Service.OnBroadcast(a.Self, broadcast);
+        b.Messages.Service.OnBroadcast(new NodeInstance(new NodeId(999), 1), broadcast);
+        b.Messages.Service.OnBroadcast(b.Self, broadcast);
+        b.Messages.Service.OnBroadcast(a.Self, [0xff]);
+        Assert.Equal((1, 1, 3), (b.Messages.Service.Counters.Received, b.Messages.Service.Counters.Duplicates, b.Messages.Service.Counters.Dropped));
     }
 }

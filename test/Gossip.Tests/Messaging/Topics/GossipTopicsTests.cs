@@ -283,7 +283,7 @@ public class GossipTopicsTests
         var release = new TaskCompletionSource();
         b.Messages.Handle(Type, (_, _) => new ValueTask(release.Task));
         var hanging = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, cancellationToken: Token);
-        await Awaiting.UntilAsync(() => b.Messages.RunningHandlers == 1);
+        await Awaiting.UntilAsync(() => b.Messages.Service.RunningHandlers == 1);
         await using var subscription = await a.Topics.SubscribeAsync("t", (_, _) => default, cancellationToken: Token);
         release.SetResult();
         Assert.True((await hanging).Succeeded);
@@ -295,7 +295,7 @@ public class GossipTopicsTests
         await using var cluster = await LocalCluster.StartAsync(3);
         var (a, b, c) = Three(cluster);
         var options = new SubscribeOptions { Timeout = TimeSpan.FromMilliseconds(200) };
-        await c.Messages.DrainAsync(Token); // it is alive, and answers nothing but that it stops
+        await c.Messages.Service.DrainAsync(Token); // it is alive, and answers nothing but that it stops
         var error = await Assert.ThrowsAsync<SubscribeException>(() => a.Topics.SubscribeAsync("t", (_, _) => default, options, Token));
         Assert.Equal([c.Instance], error.Unanswered);
         Assert.Contains("'t'", error.Message, StringComparison.Ordinal);

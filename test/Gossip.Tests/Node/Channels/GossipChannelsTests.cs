@@ -69,7 +69,7 @@ public class GossipChannelsTests
 
         Assert.All(outcomes, outcome => Assert.Equal(SendOutcome.Handled, outcome)); // in the inbox
         var waiting = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, options, Token);
-        await Awaiting.UntilAsync(() => b.Messages.RunningHandlers == 1);
+        await Awaiting.UntilAsync(() => b.Messages.Service.RunningHandlers == 1);
         Assert.False(waiting.IsCompleted);
         Assert.True(channels.Inbox.TryRead(out _));
         Assert.Equal(SendOutcome.Handled, (await waiting).Targets[0].Outcome);

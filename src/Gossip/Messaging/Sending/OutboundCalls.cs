@@ -1,37 +1,24 @@
-using Gossip.Messaging;
+using System.Runtime.CompilerServices;
+using Gossip.Runtime;
 
-namespace Gossip;
+namespace Gossip.Messaging;
 
-/// <content>The send path: metrics, then the outbound middleware, then <see cref="MessageSender"/>.</content>
-public sealed partial class GossipMessaging
+/// <summary>The way of an application's messages and requests: metrics, then the outbound middleware, then <see cref="MessageSender"/>.</summary>
+internal sealed class OutboundCalls(INodeContext host, MessagingService messaging)
 {
-    private readonly OutboundPipeline _outbound = new();
+    private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
 
-    /// <summary>The middleware for everything that the node sends.</summary>
-    internal OutboundPipeline Outbound => _outbound;
+    private readonly OutboundPipeline _outbound = messaging.Outbound;
+    private readonly MessageSender _sender = messaging.Sender;
+    private readonly MessagingInstruments? _instruments = messaging.Counters.Instruments;
 
-    /// <summary>
-    /// Adds a middleware for all messages, requests and publications that the node sends, and for streams that it opens. Middleware runs in the order in
-    /// which it was added.
-    /// </summary>
-    /// <param name="middleware">The middleware.</param>
-    /// <remarks>While no middleware is registered, the pipeline allocates no memory.</remarks>
-    /// <returns>
-    /// A registration that removes the middleware when it is disposed. Messages that are already in the pipeline still pass through the middleware.
-    /// </returns>
-    public IDisposable UseOutbound(OutboundMiddleware middleware)
-    {
-        ArgumentNullException.ThrowIfNull(middleware);
-        return _outbound.Add(middleware);
-    }
-
-    private ValueTask<SendResult> SendCoreAsync(
+    public ValueTask<SendResult> SendCoreAsync(
         Target target, int type, MessagePayload payload, SendOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(target);
-        ThrowIfStopping();
+        messaging.ThrowIfStopping();
         options ??= SendOptions.Default;
-        return Counters.Instruments is { IsEnabled: true } instruments
+        return _instruments is { IsEnabled: true } instruments
             ? SendMeasuredAsync(instruments, target, type, payload, options, cancellationToken)
             : SendUnmeasuredAsync(target, type, payload, options, cancellationToken);
     }
@@ -78,8 +65,8 @@ public sealed partial class GossipMessaging
             token).ConfigureAwait(false));
     }
 
-    private Task<MessagePayload> RequestCoreAsync(NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
-        Counters.Instruments is { IsEnabled: true } instruments
+    public Task<MessagePayload> RequestCoreAsync(NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
+        _instruments is { IsEnabled: true } instruments
             ? RequestMeasuredAsync(instruments, to, type, payload, options, cancellationToken)
             : RequestUnmeasuredAsync(to, type, payload, options, cancellationToken);
 
@@ -95,11 +82,11 @@ public sealed partial class GossipMessaging
     private async Task<MessagePayload> RequestUnmeasuredAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
     {
-        ThrowIfStopping();
+        messaging.ThrowIfStopping();
         options ??= RequestOptions.Default;
         if (_outbound.IsEmpty)
         {
-            return await RequestWithoutMiddlewareAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
+            return await _sender.RequestReplyAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
         }
 
         var message = new OutboundMessage
@@ -114,7 +101,7 @@ public sealed partial class GossipMessaging
         };
         return (await _outbound.RunAsync(message, RequestAsync, cancellationToken).ConfigureAwait(false)).Reply;
 
-        async ValueTask<OutboundResult> RequestAsync(OutboundMessage message, CancellationToken token) => new(await RequestWithoutMiddlewareAsync(
+        async ValueTask<OutboundResult> RequestAsync(OutboundMessage message, CancellationToken token) => new(await _sender.RequestReplyAsync(
             message.Target.SingleNodeId is { IsNone: false } node
                 ? node
                 : throw new InvalidOperationException(
@@ -125,21 +112,69 @@ public sealed partial class GossipMessaging
             token).ConfigureAwait(false));
     }
 
-    internal async Task<MessagePayload> RequestWithoutMiddlewareAsync(
-        NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
+    /// <summary>
+    /// Queues a message without waiting. Returns false when the queue is full. Returns null when the message must go through <c>SendAsync</c>, because of
+    /// middleware, metrics, tracing, its size or its target.
+    /// </summary>
+    public bool? TryPostDirect(NodeId to, int type, in MessagePayload payload)
     {
-        var (target, answer) = options.IsIdempotent
-            ? await _sender.RequestWithRetryAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false)
-            : await _sender.RequestAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
-        return answer.Outcome switch
+        messaging.ThrowIfStopping();
+        return _sender.TryPost(to, type, payload, PostOptions, hasMiddlewareOrMetrics: !_outbound.IsEmpty || _instruments is { IsEnabled: true });
+    }
+
+    public bool PostViaSend(NodeId to, int type, MessagePayload payload)
+    {
+        var sending = SendCoreAsync(Target.Node(to), type, payload, PostOptions, CancellationToken.None).AsTask();
+        if (sending.IsCompleted)
         {
-            SendOutcome.Handled => answer.Reply,
-            SendOutcome.NoHandler => throw new NoHandlerException(target, type),
-            SendOutcome.Failed => throw new RemoteHandlerException(target, answer.ErrorType ?? nameof(Exception), answer.Error ?? ""),
-            SendOutcome.Refused when Refusal.IsUnknownEncoding(answer.Error) => throw new UnknownEncodingException(target, answer.Error!),
-            SendOutcome.Refused => throw new RequestRefusedException(target, answer.Error),
-            SendOutcome.TimedOut => throw new RequestTimeoutException(target, options.Timeout),
-            _ => throw new MemberUnreachableException(target, answer.Error),
-        };
+            return sending.GetAwaiter().GetResult().Succeeded;
+        }
+
+        _ = sending.ContinueWith(static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        return true;
+    }
+
+    public NodeId ChooseOne(Target target)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        messaging.ThrowIfStopping();
+        var id = target.SingleNodeId.IsNone ? Target.Random(target).Select(host.View).FirstOrDefault().Instance.Id : target.SingleNodeId;
+        return id.IsNone ? throw new MemberUnreachableException("No other member matches the target of the request. Check the members' tags and states.") : id;
+    }
+
+    public async IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(
+        Target target,
+        int type,
+        MessagePayload payload,
+        Func<MessagePayload, TReply> decode,
+        RequestOptions? options,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        messaging.ThrowIfStopping();
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var requests = target.Select(host).Select(recipient => AskAsync(recipient.Instance, linkedSource.Token)).ToArray();
+        try
+        {
+            await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
+            {
+                yield return await completed.ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await linkedSource.CancelAsync().ConfigureAwait(false);
+        }
+
+        async Task<GatheredReply<TReply>> AskAsync(NodeInstance member, CancellationToken token)
+        {
+            try
+            {
+                return new GatheredReply<TReply>(member, decode(await RequestCoreAsync(member.Id, type, payload, options, token).ConfigureAwait(false)));
+            }
+            catch (GossipException error)
+            {
+                return new GatheredReply<TReply>(member, error);
+            }
+        }
     }
 }

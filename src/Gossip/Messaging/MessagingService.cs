@@ -1,0 +1,274 @@
+using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Transport;
+using Gossip.Wire;
+
+namespace Gossip.Messaging;
+
+/// <summary>Builds the parts of messaging, gives them the packets and views of the node, and stops them in order.</summary>
+internal sealed class MessagingService : INodeService
+{
+    /// <summary>The concurrency limit for the library's own requests. Their handlers wait only briefly, if at all.</summary>
+    private const int LibraryRequestConcurrency = 4;
+
+    /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
+    private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly INodeContext _host;
+    private readonly LaneTable _lanes;
+    private readonly LegacySender _legacySender;
+    private readonly LegacyReceiver _legacyReceiver;
+    private readonly BestEffortNumbers _numbers;
+    private readonly HandlerInvocation _invocation;
+    private readonly HandlerDispatcher _dispatcher;
+    private readonly HandlerDispatcher _libraryDispatcher;
+    private readonly MessageIntake _intake;
+    private readonly MessageReceiver _receiver;
+    private readonly CompressionAnnouncer _announcer;
+    private readonly PartStore _parts;
+    private readonly Relay _relay;
+    private readonly BackgroundWorkTracker _backgroundWork = new();
+    private readonly List<IMessagingGuest> _guests = [];
+    private volatile bool _stopping;
+    private volatile bool _stopped;
+
+    public MessagingService(INodeContext host, MessageTypeRegistry types, MessagingOptions options)
+    {
+        options.Validate();
+        _host = host;
+        Types = types;
+        Counters = new MessagingCounters { Instruments = new MessagingInstruments(host, types) };
+        var transmitter = new EnvelopeTransmitter(host);
+        var compression = new PayloadCompression(options);
+        var formats = new PayloadFormats(types, compression);
+        _announcer = new CompressionAnnouncer(host, compression);
+        _lanes = new LaneTable(host, Counters, _backgroundWork, options);
+        _legacySender = new LegacySender(host, transmitter, Counters, options);
+        _numbers = new BestEffortNumbers(host);
+        var maxMessageSize = options.MessageSizeLimit;
+        var parts = new PartSender(
+            (to, type, payload, requestOptions, token) => Sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
+        _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
+        Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
+        _invocation = new HandlerInvocation(host, Handlers, Pipeline, compression, parts, maxMessageSize, Counters);
+        _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
+        _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
+        _intake = new MessageIntake(host, types, Handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
+        _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters, options);
+        _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
+        _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
+        var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, _invocation.Stopped);
+        var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
+        Sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, parts, maxMessageSize);
+        MessagingMetrics.Register(host.Meter, this, Counters);
+    }
+
+    public PacketKind? Packets => PacketKind.Data;
+
+    /// <summary>Sends without middleware, for features that are built on messages.</summary>
+    public MessageSender Sender { get; }
+
+    /// <summary>Cancelled when messaging has stopped.</summary>
+    public CancellationToken Stopped => _invocation.Stopped;
+
+    /// <summary>The middleware for everything that the node receives.</summary>
+    public InboundPipeline Pipeline { get; } = new();
+
+    /// <summary>The middleware for everything that the node sends.</summary>
+    public OutboundPipeline Outbound { get; } = new();
+
+    public HandlerTable Handlers { get; } = new();
+
+    public MessageTypeRegistry Types { get; }
+
+    public TimeProvider Time => _host.TimeProvider;
+
+    public MessagingCounters Counters { get; }
+
+    /// <summary>The number of sent requests and reliable messages that await their outcome. A message to several targets counts once for each target.</summary>
+    public int InFlight => _lanes.Count + _legacySender.Count;
+
+    /// <summary>The number of other nodes for which this node keeps send state, such as sequence numbers.</summary>
+    public int KnownPeers => _lanes.KnownPeers + _legacySender.KnownPeers + _numbers.Count;
+
+    /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
+    public long PartBytes => _parts.Bytes;
+
+    /// <summary>The number of running handlers.</summary>
+    public int RunningHandlers => _dispatcher.Running;
+
+    /// <summary>Whether a thread is handling or sending a message. A simulation's virtual clock does not advance while this is true.</summary>
+    public bool IsBusy => _dispatcher.IsBusy || _libraryDispatcher.IsBusy || !_backgroundWork.WhenIdle().IsCompleted;
+
+    /// <summary>The number of received messages that are waiting for their handler.</summary>
+    public int WaitingMessages => _dispatcher.Waiting;
+
+    /// <summary>Finds a member by its id and generation. Returns null for a client and for any other generation.</summary>
+    public ClusterMember? FindMember(NodeInstance instance) => _host.View.Find(instance.Id) is { } member && member.Instance == instance ? member : null;
+
+    /// <summary>Handles a received, decrypted packet of kind <see cref="PacketKind.Data"/>. Accepts any bytes and never blocks.</summary>
+    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
+    {
+        if (_stopped)
+        {
+            return;
+        }
+
+        if (packet.Length >= PacketHeader.Size && RelayFrame.IsRelayPacket(packet))
+        {
+            _relay.OnPacket(header, packet, connection);
+        }
+        else
+        {
+            _receiver.OnPacket(header, packet, connection);
+        }
+    }
+
+    /// <summary>Handles a broadcast that another node sent through <see cref="INodeContext.TryBroadcastAsync"/>.</summary>
+    public void OnBroadcast(NodeInstance origin, ReadOnlySpan<byte> envelope)
+    {
+        if (!_stopped)
+        {
+            _receiver.OnBroadcast(origin, envelope);
+        }
+    }
+
+    /// <summary>Handles a frame of kind <see cref="PacketKind.Data"/> that could not be sent.</summary>
+    public void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet)
+    {
+        if (packet.Length < PacketHeader.Size)
+        {
+            return;
+        }
+
+        if (RelayFrame.IsRelayPacket(packet))
+        {
+            _relay.OnUndeliverable(packet);
+        }
+        else if (!_relay.TryRelay(packet))
+        {
+            ReportLost(packet);
+        }
+    }
+
+    /// <summary>Reports a packet as lost, after it could be neither delivered directly nor relayed by another member.</summary>
+    private void ReportLost(ReadOnlySpan<byte> packet)
+    {
+        var reader = new WireReader(packet[PacketHeader.Size..]);
+        while (reader.Next())
+        {
+            if (reader.Field == (int)MessageKind.Lane)
+            {
+                _lanes.OnFailure(reader.Bytes);
+                return;
+            }
+
+            if (reader.Field != (int)MessageKind.Envelope || !Envelope.TryRead(reader.Bytes, out var envelope))
+            {
+                continue; // a lost acknowledgement is sent again when the other node retries; a lost reply lets its request time out
+            }
+
+            if (envelope.Mode == MessageMode.BestEffort)
+            {
+                Counters.CountDropped();
+            }
+            else
+            {
+                _legacySender.OnFailure(envelope.Mode, envelope.Address);
+            }
+        }
+    }
+
+    /// <summary>Handles a changed view. If a member has left or died, the messages that await its answer fail.</summary>
+    public void OnViewChanged(ClusterView view)
+    {
+        _lanes.OnViewChanged(view);
+        _legacySender.OnViewChanged(view);
+        _numbers.OnViewChanged(view);
+        _announcer.OnViewChanged(view);
+    }
+
+    public void OnLinkEvent(LinkEvent linkEvent)
+    {
+        if (linkEvent is { Kind: LinkEventKind.Closed, Connection: { } connection })
+        {
+            _lanes.OnDisconnected(connection);
+        }
+    }
+
+    /// <summary>Lets a feature stop in step with messaging. Called before the node starts.</summary>
+    public void AddGuest(IMessagingGuest guest) => _guests.Add(guest);
+
+    /// <summary>
+    /// Sends one of the library's own requests, and retries until the member answers or the timeout expires. The request bypasses the middleware, which is
+    /// only for application messages.
+    /// </summary>
+    public Task<(NodeInstance Target, Answer Answer)> SendLibraryRequestAsync(
+        NodeId to, int type, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        ThrowIfStopping();
+        return Sender.RequestWithRetryAsync(to, type, payload, new RequestOptions { Timeout = timeout }, cancellationToken);
+    }
+
+    /// <summary>
+    /// Excludes the calling handler from those that a shutdown waits for. A handler that stops the node would otherwise wait for itself.
+    /// </summary>
+    public void ExcludeCurrentHandlerFromDrain()
+    {
+        if (HandlerSlot.Current is { } slot)
+        {
+            _dispatcher.Exclude(slot);
+            _guests.ForEach(guest => guest.Exclude(slot));
+        }
+    }
+
+    /// <summary>
+    /// Stops messaging without throwing. Refuses new work, and waits for running handlers and unanswered sends until <paramref name="deadline"/> fires. Then
+    /// cancels the handlers, and reports the remaining sends as timed out. Afterwards, only handlers that ignore their token still run.
+    /// </summary>
+    public async Task DrainAsync(CancellationToken deadline)
+    {
+        _stopping = true;
+        await Task.WhenAll(_guests.Select(guest => guest.WithdrawAsync(deadline))).ConfigureAwait(false);
+        _intake.BeginStop();
+        _legacyReceiver.RefuseHeld();
+        try
+        {
+            await _lanes.WhenReadersFinished().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
+            var guests = Task.WhenAll(_guests.Select(static guest => guest.WhenIdle()));
+            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle(), guests).WaitAsync(deadline).ConfigureAwait(false);
+            await _backgroundWork.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _host.Logger.DrainTimedOut(_dispatcher.Running, InFlight);
+        }
+
+        _guests.ForEach(static guest => guest.Close());
+        foreach (var message in _libraryDispatcher.Close().Concat(_dispatcher.Close()))
+        {
+            _invocation.Finish(message, Answer.Refused(Refusal.Stopping));
+            message.Answers?.Send(mayDefer: false);
+        }
+
+        _lanes.SendRemaining();
+        await _backgroundWork.WhenIdle()
+            .WaitAsync(FinalAnswersTimeout, _host.TimeProvider, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // other threads may still be sending answers
+        _stopped = true;
+        _invocation.Stop();
+        _lanes.Close();
+        _legacySender.Close();
+        _parts.Close();
+    }
+
+    public void ThrowIfStopping()
+    {
+        if (_stopping)
+        {
+            throw new GossipStoppedException();
+        }
+
+        _host.ThrowIfNotMember();
+    }
+}
