@@ -328,7 +328,7 @@ internal sealed class AgreementEngine
 
     public string? DescribeSupersedingRegister() => _diagnosis.DescribeSupersedingRegister();
 
-    public (TableAcceptorState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now) => _diagnosis.DiagnoseVoter(voter, now);
+    public (TableVoterState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now) => _diagnosis.DiagnoseVoter(voter, now);
 
     public void OnTick(long now)
     {

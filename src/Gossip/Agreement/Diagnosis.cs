@@ -30,7 +30,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
         List<string> missing = [];
         foreach (var voter in configuration.Acceptors)
         {
-            if (DiagnoseVoter(voter, now) is (not TableAcceptorState.Serving, var trouble))
+            if (DiagnoseVoter(voter, now) is (not TableVoterState.Serving, var trouble))
             {
                 missing.Add(trouble);
             }
@@ -45,7 +45,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
                 ? " Start the missing voters again. "
                     + $"If they are lost for good, recover the {context.Setup.Name} on a node that votes "
                     + $"({nameof(GossipNode)}.{context.Setup.RecoveryPropertyName})."
-                : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableAcceptorState.Missing)
+                : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableVoterState.Missing)
                 ? " Start the missing voter again, or add a node that replaces it. "
                     + $"To continue without it, remove it ({nameof(GossipNode)}.{nameof(GossipNode.RemoveVoterAsync)})."
                 : "");
@@ -75,28 +75,28 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     }
 
     /// <summary>Gets the state of a voter as this node sees it, and a description of its problem, if any.</summary>
-    public (TableAcceptorState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now)
+    public (TableVoterState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now)
     {
         if (voter == context.Setup.Acceptor)
         {
-            return context.HasStoreFailed ? (TableAcceptorState.Lost, StoreTrouble)
-                : context.HasLeftRegister ? (TableAcceptorState.Lost, "this node's own store votes for a successor that does not exist yet")
+            return context.HasStoreFailed ? (TableVoterState.Lost, StoreTrouble)
+                : context.HasLeftRegister ? (TableVoterState.Lost, "this node's own store votes for a successor that does not exist yet")
                 : context.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout)
-                    ? (TableAcceptorState.Silent, "this node's own disk does not answer")
-                : (TableAcceptorState.Serving, "");
+                    ? (TableVoterState.Silent, "this node's own disk does not answer")
+                : (TableVoterState.Serving, "");
         }
 
         return context.Peers.GetValueOrDefault(voter.Node) switch
         {
-            null => (TableAcceptorState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
-            { Notice: { } notice } peer when notice.Store != voter.Store => (TableAcceptorState.Lost, $"{peer} restarted with a different store"),
+            null => (TableVoterState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
+            { Notice: { } notice } peer when notice.Store != voter.Store => (TableVoterState.Lost, $"{peer} restarted with a different store"),
             { Presence: PeerPresence.Left } peer =>
-                (peer.Notice is { IsDurable: false } ? TableAcceptorState.Lost : TableAcceptorState.Missing, $"{peer} has left"),
-            { Presence: PeerPresence.Dead } peer => (TableAcceptorState.Missing, $"{peer} is dead or cut off"),
-            { Notice.OffersVote: false } peer => (TableAcceptorState.Lost, $"{peer} does not vote; see its log"),
+                (peer.Notice is { IsDurable: false } ? TableVoterState.Lost : TableVoterState.Missing, $"{peer} has left"),
+            { Presence: PeerPresence.Dead } peer => (TableVoterState.Missing, $"{peer} is dead or cut off"),
+            { Notice.OffersVote: false } peer => (TableVoterState.Lost, $"{peer} does not vote; see its log"),
             { } peer when context.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout) =>
-                (TableAcceptorState.Silent, $"{peer} does not answer"),
-            _ => (TableAcceptorState.Serving, ""),
+                (TableVoterState.Silent, $"{peer} does not answer"),
+            _ => (TableVoterState.Serving, ""),
         };
     }
 

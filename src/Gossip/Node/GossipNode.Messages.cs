@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Gossip;
 
 /// <content>Messages, topics and streams.</content>
@@ -13,13 +15,15 @@ public sealed partial class GossipNode
     public GossipTopics Topics { get; }
 
     /// <summary>
-    /// Opens channels for sending and receiving messages. To avoid missing messages, call it before the node starts (see <see cref="Create"/>).
+    /// Opens channels for sending and receiving messages. To avoid missing messages, call it before the node starts (see <see cref="Create"/>). Most
+    /// programs use <see cref="IGossipMessaging.Handle{T}"/>.
     /// </summary>
     /// <param name="types">
     /// The message type numbers that go to the inbox. They must have no other handler. Messages of other types can still be sent.
     /// </param>
     /// <returns>The channels.</returns>
     /// <exception cref="MessageTypeException">A number is out of range or already has a handler. Nothing was changed.</exception>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public GossipChannels OpenChannels(params IEnumerable<int> types)
     {
         ArgumentNullException.ThrowIfNull(types);

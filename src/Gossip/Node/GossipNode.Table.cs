@@ -34,7 +34,7 @@ public sealed partial class GossipNode
     /// If no node can replace the voter, five voters become three, and three become one. The call needs a majority of the current voters, and loses no data. A
     /// removed node that returns may become a voter again.
     /// </remarks>
-    /// <param name="node">The node; see <see cref="TableStatus.Acceptors"/>.</param>
+    /// <param name="node">The node; see <see cref="TableStatus.Voters"/>.</param>
     /// <param name="cancellationToken">Cancels the wait. The node may still be removed in the next few seconds.</param>
     /// <returns>True if the node was removed, and false if it was not a voter.</returns>
     /// <exception cref="TableUnavailableException">The table has no majority, or its voters did not change in time.</exception>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Runtime;
 
@@ -6,47 +7,29 @@ namespace Gossip;
 /// <content>Watching the node's view of the cluster, and its events.</content>
 public sealed partial class GossipNode
 {
-    /// <summary>
-    /// Enumerates membership changes until the node stops. The enumeration begins with an <see cref="ClusterChangeKind.Added"/> change for each known member.
-    /// </summary>
-    /// <remarks>
-    /// For a slow reader, several changes of one member are combined into one. Tags and metadata of a new member can arrive a moment later, as an update.
-    /// If the node has not started yet, the enumeration waits for it to start.
-    /// </remarks>
-    /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <returns>The changes.</returns>
+    /// <inheritdoc/>
     public IAsyncEnumerable<ClusterChange> WatchAsync(CancellationToken cancellationToken = default) => _context.Views.ReadChangesAsync(cancellationToken);
 
-    /// <summary>
-    /// Waits until the cluster has at least the given number of present members, including this node. It can be called before the node starts.
-    /// </summary>
-    /// <param name="count">The number of members. See <see cref="ClusterView.Present"/>.</param>
-    /// <param name="cancellationToken">Cancels the wait, which has no timeout.</param>
-    /// <returns>The first view with at least that many members.</returns>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is less than 1.</exception>
-    /// <exception cref="GossipStateException">The node stopped before the wait was over.</exception>
+    /// <inheritdoc/>
     public Task<ClusterView> WaitForMembersAsync(int count, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
         return WaitForViewAsync(view => view.Present.Take(count).Count() == count, cancellationToken);
     }
 
-    /// <summary>Waits until the node's view satisfies a condition, for example that two members have a tag. It can be called before the node starts.</summary>
-    /// <param name="condition">Checks a view. It is called for the current view, and then whenever the view changes.</param>
-    /// <param name="cancellationToken">Cancels the wait, which has no timeout.</param>
-    /// <returns>The first view that satisfies the condition.</returns>
-    /// <exception cref="GossipStateException">The node stopped before the wait was over.</exception>
+    /// <inheritdoc/>
     public async Task<ClusterView> WaitForViewAsync(Func<ClusterView, bool> condition, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(condition);
         return await _context.Views.WaitForAsync(condition, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Enumerates each member's current value for a metadata key, and then every change of those values.</summary>
+    /// <summary>Enumerates each member's current value for a metadata key, and then every change of those values. Filters <see cref="WatchAsync"/>.</summary>
     /// <param name="key">The key, which is case-sensitive.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <returns>The changes.</returns>
     /// <exception cref="ArgumentException"><paramref name="key"/> is null or empty. Thrown when the enumeration starts.</exception>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public async IAsyncEnumerable<MetadataChange> WatchMetadataAsync(string key, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
@@ -64,13 +47,14 @@ public sealed partial class GossipNode
             member is not null && member.Metadata.TryGetValue(key, out MetadataValue value) ? value : default(MetadataValue?);
     }
 
-    /// <summary>Returns the latest view at regular intervals until the node stops, for periodic work.</summary>
+    /// <summary>Returns the latest view at regular intervals until the node stops, for periodic work. For changes, use <see cref="WatchAsync"/>.</summary>
     /// <param name="period">The interval, which must be greater than zero. A slow reader skips ticks instead of receiving several at once.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <returns>The view at each tick.</returns>
     /// <exception cref="ArgumentOutOfRangeException">
     /// <paramref name="period"/> is not valid for a <see cref="PeriodicTimer"/>. Thrown when the enumeration starts.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public async IAsyncEnumerable<ClusterView> TicksAsync(TimeSpan period, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var timer = new PeriodicTimer(period, Time);
@@ -88,7 +72,7 @@ public sealed partial class GossipNode
 
     /// <summary>
     /// Tracks the present members (see <see cref="ClusterView.Present"/>) that satisfy a condition, and keeps data for each of them, such as a connection.
-    /// The group can include this node.
+    /// The group can include this node. If you keep no such data, use <see cref="WatchAsync"/>.
     /// </summary>
     /// <typeparam name="TData">The type of the data.</typeparam>
     /// <param name="belongs">
@@ -105,6 +89,7 @@ public sealed partial class GossipNode
     /// functions are never called concurrently.
     /// </returns>
     /// <exception cref="GossipStateException">The node was not started.</exception>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
     public NodeGroup<TData> Group<TData>(Predicate<ClusterMember> belongs, Func<ClusterMember, TData> added, Action<ClusterMember, TData>? removed = null)
     {
         ArgumentNullException.ThrowIfNull(belongs);
@@ -114,7 +99,7 @@ public sealed partial class GossipNode
 
     /// <summary>
     /// Registers a function that is called for each event of a type, until the returned registration is disposed or the node stops. Calls run one at a time
-    /// on the thread pool, independently of the node and of other hooks.
+    /// on the thread pool, independently of the node and of other hooks. To follow the members, use <see cref="WatchAsync"/>.
     /// </summary>
     /// <remarks>
     /// If the hook throws, the exception is logged and the hook continues with the next event. If more than 1024 events are queued for a slow hook, the

@@ -75,11 +75,10 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
     /// <exception cref="GossipStateException">The node was not started.</exception>
     public NodeInstance Instance => Runtime.Identity.Instance;
 
-    /// <summary>Gets the identity of the node, which stays the same across restarts.</summary>
-    /// <exception cref="GossipStateException">The node was not started.</exception>
+    /// <inheritdoc/>
     public NodeId Id => Instance.Id;
 
-    /// <summary>Gets a snapshot of all members as this node currently knows them. It is empty until the node starts.</summary>
+    /// <inheritdoc/>
     public ClusterView View => _context.View;
 
     /// <summary>

@@ -9,12 +9,12 @@ internal static class TableStatusReport
     public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterFacts keys, ClusterView view, long now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
-        var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableAcceptorState.Serving);
+        var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
         return new TableStatus
         {
             Incarnation = engine.Configuration is null ? Guid.Empty : engine.Lineage.Incarnation,
             Epoch = engine.Configuration?.Epoch ?? 0,
-            Acceptors = [.. acceptors.Select(voter => Describe(engine, setup, voter, now))],
+            Voters = [.. acceptors.Select(voter => Describe(engine, setup, voter, now))],
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
             KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
@@ -29,21 +29,21 @@ internal static class TableStatusReport
         var peers = engine.Peers;
         return peers.Values.All(static peer => peer.IsPresent) && (engine.Configuration is { } configuration
             ? configuration.Acceptors.All(voter =>
-                engine.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
+                engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
             : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
     }
 
-    private static TableAcceptor Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)
+    private static TableVoter Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)
     {
         var state = engine.DiagnoseVoter(voter, now).State;
         if (voter.Node == setup.Self.Id)
         {
-            return new TableAcceptor(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state);
+            return new TableVoter(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state);
         }
 
         // A voter is identified by its node and its storage. A restarted node may have new storage, and its notice then says nothing about the listed voter.
         var peer = engine.Peers.GetValueOrDefault(voter.Node);
-        return new TableAcceptor(
+        return new TableVoter(
             voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
     }
 

@@ -14,9 +14,9 @@ internal static class VoterRemoval
         foreach (var host in registers)
         {
             await host.ReadAsync(timeout, cancellationToken).ConfigureAwait(false); // proves a majority, and finds the current voters
-            var seat = (await host.GetStatusAsync(cancellationToken).ConfigureAwait(false)).Acceptors.FirstOrDefault(voter => voter.Node == node);
+            var seat = (await host.GetStatusAsync(cancellationToken).ConfigureAwait(false)).Voters.FirstOrDefault(voter => voter.Node == node);
             hasSeat |= seat is not null;
-            if (seat is { State: TableAcceptorState.Serving })
+            if (seat is { State: TableVoterState.Serving })
             {
                 throw new InvalidOperationException(
                     $"Node {node.DisplayName} was not removed, because it is a serving voter of the {host.Role.Name}. Stop the node first, "

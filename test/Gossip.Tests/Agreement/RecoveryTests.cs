@@ -245,7 +245,7 @@ public sealed class RecoveryTests
 
         var engine = new LonelyEngine(2, hasSeat: false, then: acceptor => acceptor.Apply(kept), life: 2);
         engine.Hears(LonelyEngine.Here(0), LonelyEngine.Gone(1));
-        Assert.Equal(TableAcceptorState.Lost, engine.Engine.DiagnoseVoter(Acceptor(2), engine.Now).State);
+        Assert.Equal(TableVoterState.Lost, engine.Engine.DiagnoseVoter(Acceptor(2), engine.Now).State);
         Assert.Contains("recover the table", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
         engine.Survey(recovers: true);
         engine.Converse(10);

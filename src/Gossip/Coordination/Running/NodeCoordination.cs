@@ -398,7 +398,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     {
         var (view, self) = (_node.View, _table.Agreement.Setup);
         if (table.Configuration is { } current && current.Acceptors.All(voter => MaySupport(voter.Node))
-            && current.Acceptors.Count(voter => table.DiagnoseVoter(voter, now).State == TableAcceptorState.Serving) >= current.Majority)
+            && current.Acceptors.Count(voter => table.DiagnoseVoter(voter, now).State == TableVoterState.Serving) >= current.Majority)
         {
             return current.Acceptors;
         }
