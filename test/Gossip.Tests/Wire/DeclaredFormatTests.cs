@@ -52,6 +52,18 @@ public class DeclaredFormatTests
     }
 
     [Fact]
+    public void Activity_has_the_released_bytes()
+    {
+        const string Id = "000102030405060708090a0b0c0d0e0f";
+        var activity = new NodeActivity { MessagesSent = 1, MessagesReceived = 2, HandlerErrors = 3, MessagesWaiting = 4, HandlersRunning = 5, HealthScore = 6 };
+        var probing = activity with { Probed = NodeId.Read(Convert.FromHexString(Id)), RoundTrip = new(7), Time = new(8, TimeSpan.Zero) };
+
+        Assert.Equal("080110021803200428053006", Convert.ToHexStringLower(activity.Encode()));
+        Assert.Equal($"0801100218032004280530063a10{Id}40074808", Convert.ToHexStringLower(probing.Encode()));
+        Assert.Equal((activity, probing), (NodeActivity.Read(activity.Encode()), NodeActivity.Read(probing.Encode())));
+    }
+
+    [Fact]
     public void Internal_operation_with_a_malformed_header_is_still_internal()
     {
         byte[] bytes = [0x9a, 1, 0, .. OperationFormat.Encode(new RestoreState(CoordinationState.Empty))]; // field 19 as bytes

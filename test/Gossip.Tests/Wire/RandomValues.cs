@@ -20,7 +20,8 @@ internal sealed class RandomValues(ulong seed)
         4 => new Install(Ballot(), Value()),
         5 => new RegisterCopyRequest(Flag()),
         _ => new RemoveVoter(Acceptor()),
-    }) with { Register = Register(), To = Acceptor(), Tag = Bits() };
+    }) with
+    { Register = Register(), To = Acceptor(), Tag = Bits() };
 
     public AcceptorReply Reply() => (Random.Next(10) switch
     {
@@ -34,7 +35,8 @@ internal sealed class RandomValues(ulong seed)
         7 => new Staged(Position()),
         8 => new Installed(Register()),
         _ => new RegisterCopy(Register(), Ballot(), Position(), Number(), Time(), Maybe(Voters), Maybe(Value)),
-    }) with { From = Acceptor(), Tag = Bits() };
+    }) with
+    { From = Acceptor(), Tag = Bits() };
 
     public AcceptorRecord Record() => Random.Next(6) switch
     {
@@ -124,7 +126,8 @@ internal sealed class RandomValues(ulong seed)
         6 => new AdvanceTime(Some(Number), Time(), Flag()),
         7 => new RestoreState(Coordination()),
         _ => new WriteStore(Some(() => new StoreCondition((StoreConditionKind)(1 + Random.Next(4)), Key(), (long)Bits())), Some(Edit)),
-    }) with { Floor = Number() / 2 };
+    }) with
+    { Floor = Number() / 2 };
 
     public CoordinationResult Result() =>
         new((CoordinationOutcome)Random.Next(8), Number(), (long)Bits()) { HeldLocks = Some(() => new LockGrant(Number(), Number(), Number())) };
