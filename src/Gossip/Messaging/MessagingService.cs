@@ -46,20 +46,19 @@ internal sealed class MessagingService : INodeService
         _legacySender = new LegacySender(host, transmitter, Counters, options);
         _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
-        var parts = new PartSender(
-            (to, type, payload, requestOptions, token) => Sender!.RequestAsync(to, type, payload, requestOptions, token).AsTask(), host.TimeProvider);
+        var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal
+        var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
+        var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
+        Sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
-        _invocation = new HandlerInvocation(host, Handlers, Pipeline, compression, parts, maxMessageSize, Counters);
+        _invocation = new HandlerInvocation(host, Handlers, Pipeline, compression, Sender.Parts, maxMessageSize, stopped, Counters);
         _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
         _intake = new MessageIntake(host, types, Handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
-        _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters, options);
+        _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
-        var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, _invocation.Stopped);
-        var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
-        Sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, parts, maxMessageSize);
         MessagingMetrics.Register(host.Meter, this, Counters);
     }
 

@@ -66,6 +66,17 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             : Refusal.TargetQueueFull;
     }
 
+    /// <summary>Counts bytes that wait elsewhere against the limit of bytes, unless they do not fit. A negative number gives them back.</summary>
+    public bool TryReserve(int bytes)
+    {
+        lock (_gate)
+        {
+            var fits = _bytes + bytes <= options.HandlerBytes;
+            _bytes += fits ? bytes : 0;
+            return fits;
+        }
+    }
+
     /// <summary>Accepts a message unless there is no room for it. Never blocks.</summary>
     public bool TryEnqueue(in InboundMessage message)
     {

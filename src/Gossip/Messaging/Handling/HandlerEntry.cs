@@ -17,7 +17,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>Whether the handler has gates. Gates enforce its concurrency limit and its ordering. Most handlers have none.</summary>
     public bool HasGates { get; } = options.MaxConcurrency is not null || options.Ordering != MessageOrdering.None;
 
-    public bool IsOrdered { get; } = options.Ordering != MessageOrdering.None;
+    public MessageOrdering Ordering => options.Ordering;
 
     /// <summary>Whether all gates are unused: no message is inside a gate or waiting at one.</summary>
     public bool IsIdle => _gatesByKey.Count == 0 && _concurrencyGate is not { IsIdle: false };

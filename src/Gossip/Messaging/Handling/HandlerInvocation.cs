@@ -14,23 +14,22 @@ internal sealed class HandlerInvocation(
     PayloadCompression compression,
     PartSender parts,
     SizeLimit maxReply,
+    CancellationTokenSource stopped,
     MessagingCounters counters)
 {
-    private readonly CancellationTokenSource _stopped = new();
-
     /// <summary>Fires when the node has stopped.</summary>
-    public CancellationToken Stopped => _stopped.Token;
+    public CancellationToken Stopped => stopped.Token;
 
     public OpenRequests Requests { get; } = new(host.TimeProvider);
 
     /// <summary>
     /// Whether handlers can run without a <see cref="MessageContext"/>. Middleware, traces, metrics and hooks need one. False after the node has stopped.
     /// </summary>
-    public bool MayRunInline => pipeline.IsEmpty && !IsInstrumented && !_stopped.IsCancellationRequested;
+    public bool MayRunInline => pipeline.IsEmpty && !IsInstrumented && !stopped.IsCancellationRequested;
 
     public void Stop()
     {
-        OpenRequests.Cancel(_stopped);
+        OpenRequests.Cancel(stopped);
         Requests.Stop();
     }
 
@@ -45,7 +44,7 @@ internal sealed class HandlerInvocation(
                 return default;
             }
 
-            var token = message.Cancellation?.Token ?? _stopped.Token;
+            var token = message.Cancellation?.Token ?? stopped.Token;
             if (IsInstrumented)
             {
                 return new ValueTask(RunInstrumentedAsync(message, handler!, token));
@@ -106,7 +105,7 @@ internal sealed class HandlerInvocation(
     /// <summary>Queues the answer to a message for its sender, unless the node has stopped.</summary>
     public void Respond(AnswerPath answers, MessageMode mode, ulong sequence, in Answer answer)
     {
-        if (_stopped.IsCancellationRequested)
+        if (stopped.IsCancellationRequested)
         {
             return;
         }
@@ -176,7 +175,7 @@ internal sealed class HandlerInvocation(
             return Answer.NoHandler(context.Type);
         }
 
-        if (_stopped.IsCancellationRequested)
+        if (stopped.IsCancellationRequested)
         {
             return Answer.Refused(Refusal.Stopping);
         }
@@ -276,7 +275,7 @@ internal sealed class HandlerInvocation(
             MessageLimits.CheckPayload(reply, maxReply);
             return CreateHandledAnswer(context, reply);
         }
-        catch (OperationCanceledException) when (context.Verb == MessageVerb.Request && token.IsCancellationRequested && !_stopped.IsCancellationRequested)
+        catch (OperationCanceledException) when (context.Verb == MessageVerb.Request && token.IsCancellationRequested && !stopped.IsCancellationRequested)
         {
             // The request was cancelled or timed out, so no answer is sent. An answer would race with the requester's own timeout, and the
             // requester would sometimes see the timeout and sometimes the handler's exception.

@@ -1,3 +1,5 @@
+using Gossip.Messaging;
+
 namespace Gossip;
 
 /// <summary>
@@ -39,6 +41,9 @@ public abstract class MessageOrdering
     /// </summary>
     internal abstract object? KeyOf(MessageContext context, object? boxedSender);
 
+    /// <summary>Whether a message that has not been decoded yet will have a key.</summary>
+    internal virtual bool Orders(in Envelope envelope) => this != None;
+
     private sealed class Unordered : MessageOrdering
     {
         internal override object? KeyOf(MessageContext context, object? boxedSender) => null;
@@ -52,5 +57,7 @@ public abstract class MessageOrdering
     private sealed class HeaderOrdering(string name) : MessageOrdering
     {
         internal override object? KeyOf(MessageContext context, object? boxedSender) => context.Headers.GetValueOrDefault(name);
+
+        internal override bool Orders(in Envelope envelope) => envelope.ReadHeaders().ContainsKey(name);
     }
 }

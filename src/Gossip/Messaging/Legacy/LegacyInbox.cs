@@ -38,12 +38,12 @@ internal sealed class LegacyInbox
         }
     }
 
-    /// <summary>Records the outcome of a message, unless its number has left the window. Takes the lock.</summary>
+    /// <summary>Records the outcome of a message, unless a later message has taken its place. Does not need <see cref="Gate"/>.</summary>
     public void Remember(ulong sequence, in Answer answer)
     {
-        lock (Gate)
+        lock (_outcomes) // not the gate, under which payloads are decompressed: every handler that ends would wait for that
         {
-            if (!Messages.IsTooOld(sequence))
+            if (_outcomes.GetValueOrDefault(sequence % Size).Sequence <= sequence)
             {
                 _outcomes[sequence % Size] = (sequence, answer.Outcome, answer.Error);
             }
@@ -51,8 +51,13 @@ internal sealed class LegacyInbox
     }
 
     /// <summary>Gets the outcome of a message. Returns null while the message waits or its handler runs.</summary>
-    public Answer? Recall(ulong sequence) =>
-        _outcomes.TryGetValue(sequence % Size, out var known) && known.Sequence == sequence ? new Answer(known.Outcome, known.Error) : null;
+    public Answer? Recall(ulong sequence)
+    {
+        lock (_outcomes)
+        {
+            return _outcomes.TryGetValue(sequence % Size, out var known) && known.Sequence == sequence ? new Answer(known.Outcome, known.Error) : null;
+        }
+    }
 }
 
 /// <summary>A copy of a message that waits for earlier ones. Its timer fires when the sender stops waiting for the answer.</summary>

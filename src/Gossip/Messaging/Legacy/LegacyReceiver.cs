@@ -7,15 +7,13 @@ namespace Gossip.Messaging;
 /// Receives reliable messages, requests and answers in the format of version 0.1. In that format, each message carries its own target and sequence number.
 /// Messages can arrive out of order, so those for ordered handlers wait here for their predecessors. Thread-safe.
 /// </summary>
-internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, MessageIntake intake, MessagingCounters counters, MessagingOptions options)
-    : IFallbackReceiver
+internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, MessageIntake intake, MessagingCounters counters) : IFallbackReceiver
 {
     /// <summary>The bytes added to the size of each held message, so that the limit of bytes also limits the number of tiny messages.</summary>
     private const int HeldOverhead = 512;
 
     private readonly Lock _gate = new();
     private readonly LruCache<NodeInstance, LegacyInbox> _inboxes = new(DeliveryWindows.DefaultCapacity, static () => new LegacyInbox());
-    private long _heldBytes;
 
     public bool TryHandle(MessageKind kind, in MessageOrigin origin, ReadOnlySpan<byte> source)
     {
@@ -137,9 +135,8 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
             // Its sender has abandoned it, and later messages may have been passed on. Handling it now would break the order.
             intake.Refuse(origin, envelope, Refusal.Overloaded);
         }
-        else if (Interlocked.Add(ref _heldBytes, source.Length + HeldOverhead) > options.HandlerBytes)
+        else if (!intake.TryHold(origin.Sender, envelope, source.Length + HeldOverhead))
         {
-            Interlocked.Add(ref _heldBytes, -(source.Length + HeldOverhead));
             intake.Refuse(origin, envelope, Refusal.TargetBufferFull);
         }
         else
@@ -181,7 +178,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         var held = inbox.Held[sequence];
         inbox.Held.Remove(sequence);
         held.Timer.Dispose();
-        Interlocked.Add(ref _heldBytes, -(held.Envelope.Length + HeldOverhead));
+        intake.EndHold(held.Envelope.Length + HeldOverhead);
         answers.Add(held.Origin.Answers!);
         _ = Envelope.TryRead(held.Envelope, out envelope);
         return held.Origin;
@@ -189,10 +186,18 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
 
     private LegacyInbox InboxOf(NodeInstance node)
     {
+        LegacyInbox? inbox, evicted;
         lock (_gate)
         {
-            return _inboxes.GetOrCreate(node);
+            inbox = _inboxes.GetOrCreate(node, out evicted);
         }
+
+        if (evicted is not null)
+        {
+            RefuseHeld(evicted, static _ => true, Refusal.Overloaded); // a held message would keep its whole inbox in memory
+        }
+
+        return inbox;
     }
 
     private MessageOrigin WithAnswerPath(in MessageOrigin origin, LegacyInbox? inbox, List<AnswerPath> answers)

@@ -49,7 +49,7 @@ internal sealed class DeliveryWindows(MessagingCounters counters, int capacity =
     {
         lock (_gate)
         {
-            return TryAdmit(_windows.GetOrCreate(new Key(sender, space)), sequence, counters);
+            return TryAdmit(_windows.GetOrCreate(new Key(sender, space), out _), sequence, counters);
         }
     }
 

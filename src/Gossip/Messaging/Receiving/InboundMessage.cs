@@ -33,7 +33,7 @@ internal readonly struct InboundMessage(
     public CancellationTokenSource? Cancellation { get; } = cancellation;
 
     /// <summary>The ordering key. A handler gets messages with equal keys one after the other. Null for unordered messages.</summary>
-    public object? Key { get; } = handler.IsOrdered ? handler.KeyOf(context, boxedSender) : null;
+    public object? Key { get; } = handler.HasGates ? handler.KeyOf(context, boxedSender) : null;
 
     public bool NeedsAnswer => Answers is not null;
 }

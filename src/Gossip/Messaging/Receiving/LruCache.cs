@@ -9,8 +9,9 @@ internal sealed class LruCache<TKey, TValue>(int capacity, Func<TValue> create)
 
     public IEnumerable<TValue> Values => _latestFirst.Select(static entry => entry.Value);
 
-    public TValue GetOrCreate(TKey key)
+    public TValue GetOrCreate(TKey key, out TValue? evicted)
     {
+        evicted = default;
         if (_latestFirst.First is { } latest && latest.ValueRef.Key.Equals(key))
         {
             return latest.ValueRef.Value; // consecutive messages usually have the same sender
@@ -24,7 +25,8 @@ internal sealed class LruCache<TKey, TValue>(int capacity, Func<TValue> create)
         {
             if (_nodes.Count == capacity)
             {
-                _nodes.Remove(_latestFirst.Last!.Value.Key);
+                (var oldest, evicted) = _latestFirst.Last!.Value;
+                _nodes.Remove(oldest);
                 _latestFirst.RemoveLast();
             }
 

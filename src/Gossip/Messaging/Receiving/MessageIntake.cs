@@ -53,8 +53,19 @@ internal sealed class MessageIntake(
         return true;
     }
 
-    /// <summary>Whether the handler of a message needs its messages in order.</summary>
-    public bool IsOrdered(in Envelope envelope) => handlers.Find(envelope.Type, MessageVerb.Message) is { IsOrdered: true };
+    /// <summary>Whether a message must reach its handler after the earlier ones.</summary>
+    public bool IsOrdered(in Envelope envelope) => handlers.Find(envelope.Type, MessageVerb.Message)?.Ordering.Orders(envelope) == true;
+
+    /// <summary>
+    /// Takes room for a message that waits outside the handler queue, and keeps its parts until its timeout. Returns false if there is no room.
+    /// </summary>
+    public bool TryHold(NodeInstance sender, in Envelope envelope, int bytes)
+    {
+        parts.Keep(sender, envelope.Parts, envelope.Timeout);
+        return dispatcher.TryReserve(bytes);
+    }
+
+    public void EndHold(int bytes) => _ = dispatcher.TryReserve(-bytes);
 
     /// <summary>Refuses a message instead of queueing it.</summary>
     public void Refuse(in MessageOrigin origin, in Envelope envelope, string reason) => Reject(origin, envelope, Answer.Refused(reason));

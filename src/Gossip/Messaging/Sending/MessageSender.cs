@@ -14,9 +14,12 @@ internal sealed class MessageSender(
     IFallbackSender fallback,
     PayloadCompression compression,
     BestEffortSender bestEffort,
-    PartSender parts,
     SizeLimit maxMessage)
 {
+    /// <summary>Sends the parts of large payloads, each as a request of this sender.</summary>
+    public PartSender Parts => LazyInitializer.EnsureInitialized(
+        ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
+
     public ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
@@ -161,7 +164,7 @@ internal sealed class MessageSender(
     private async ValueTask<(NodeInstance Target, Answer Answer)> RequestLargeAsync(
         Target.Recipient recipient, int type, MessagePayload content, RequestOptions options, CancellationToken cancellationToken)
     {
-        var partsResult = await SendPartsAsync(recipient.Instance, parts.CreatePartList(content), content, options.Timeout, cancellationToken)
+        var partsResult = await SendPartsAsync(recipient.Instance, Parts.CreatePartList(content), content, options.Timeout, cancellationToken)
             .ConfigureAwait(false);
         if (partsResult.Failure is { } failure)
         {
@@ -279,7 +282,7 @@ internal sealed class MessageSender(
         if (options.Delivery == Delivery.Reliable)
         {
             var content = CompressForRecipients();
-            var list = parts.CreatePartList(content);
+            var list = Parts.CreatePartList(content);
             var body = EncodeForAll(MessageMode.Reliable, type, content, options, list);
             return new SendResult(list.IsEmpty
                 ? await SendReliablyToRecipientsAsync(recipients, body, options, cancellationToken).ConfigureAwait(false)
@@ -320,7 +323,7 @@ internal sealed class MessageSender(
         }
 
         var start = host.TimeProvider.GetTicks();
-        var failure = await parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
+        var failure = await Parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
         var remaining = timeout - host.TimeProvider.Since(start);
         return (list, remaining, failure
             ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));

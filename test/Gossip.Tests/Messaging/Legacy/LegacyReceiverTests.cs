@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Messaging;
+using Gossip.Tests.Node;
 using Gossip.Wire;
 using Xunit;
 
@@ -11,6 +12,7 @@ public sealed class LegacyReceiverTests
     private const int Ordered = TestCluster.Type;
     private const int Unordered = Ordered + 1;
     private const int Failing = Ordered + 2;
+    private const int ByHeader = Ordered + 3;
     private const int HandlerBytes = 4 << 20;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -22,6 +24,7 @@ public sealed class LegacyReceiverTests
     public LegacyReceiverTests()
     {
         Receiver.Messages.Handle(Ordered, NoteAsync, new HandlerOptions { Ordering = MessageOrdering.BySender });
+        Receiver.Messages.Handle(ByHeader, NoteAsync, new HandlerOptions { Ordering = MessageOrdering.ByHeader("key") });
         Receiver.Messages.Handle(Unordered, NoteAsync);
         Receiver.Messages.Handle(Failing, (context, token) => NoteAsync(context, token).IsCompleted ? throw new InvalidOperationException("no stock") : default);
         _cluster.Network.Cut = (from, _, packet) =>
@@ -117,6 +120,45 @@ public sealed class LegacyReceiverTests
 
         Assert.Equal([(3UL, SendOutcome.Refused, Refusal.TargetBufferFull), (2UL, SendOutcome.Refused, Refusal.Expired)], _receipts);
         Assert.Equal(0, Receiver.Messages.Service.Counters.Received);
+    }
+
+    [Fact]
+    public void Held_messages_and_queued_ones_share_HandlerBytes()
+    {
+        const int Size = HandlerBytes / 3 * 2;
+        Arrive(2, oldest: 1, size: Size);
+        Arrive(3, oldest: 1, Unordered, Size);
+
+        Assert.Equal([(3UL, SendOutcome.Refused, Refusal.TargetBufferFull)], _receipts);
+    }
+
+    [Fact]
+    public async Task Message_without_the_header_that_orders_its_handler_is_not_held()
+    {
+        Arrive(2, oldest: 1, ByHeader);
+        await AnsweredAsync(1);
+
+        Assert.Equal([(2UL, SendOutcome.Handled, null)], _receipts);
+    }
+
+    [Fact]
+    public void Held_message_is_refused_when_its_sender_is_forgotten()
+    {
+        Arrive(2, oldest: 1);
+        var body = Envelope.EncodeBody(MessageMode.Reliable, Ordered, MessagePayload.Empty, DateTimeOffset.UnixEpoch, headers: null, Timeout);
+        var packet = new byte[DeliveryWindows.Size];
+        for (var i = 1; i <= DeliveryWindows.DefaultCapacity; i++)
+        {
+            var header = Receiver.Header() with { Sender = new NodeInstance(new NodeId(UInt128.MaxValue), (ulong)i) };
+            var size = DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(Receiver.Self, 2, 1), body.Span);
+            Receiver.Messages.Service.OnPacket(header, packet.AsSpan(0, size), new KeptConnection(i));
+            if (i == DeliveryWindows.DefaultCapacity - 1)
+            {
+                Assert.Empty(_receipts);
+            }
+        }
+
+        Assert.Equal([(2UL, SendOutcome.Refused, Refusal.Overloaded)], _receipts);
     }
 
     [Fact]
