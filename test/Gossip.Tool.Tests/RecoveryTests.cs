@@ -30,6 +30,7 @@ public sealed class RecoveryTests
             await third.RuntimeOrNull!.DisposeAsync();
             await cluster.First.WaitForViewAsync(view => view.Find(third.Id)!.State == MemberState.Dead, Token).InTime();
 
+            Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("table", "remove", third.Id.Prefix[..3])).ExitCode); // could be a name
             var removed = await cluster.RunAsync("table", "remove", third.View.Local.Name);
 
             Assert.True(serving.ExitCode == ExitCode.Failed, serving.ToString());

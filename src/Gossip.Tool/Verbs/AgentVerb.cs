@@ -57,7 +57,12 @@ internal sealed class AgentVerb
             await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
             {
                 var variables = Variables(change.Member.Id, ("GOSSIP_CHANGE", change.Kind.ToString()), ("GOSSIP_STATE", change.Member.State.ToString()));
-                await ChildProcess.RunShellAsync(changeCommand, $"{change.Kind} {change.Member}\n", variables, call.Token);
+
+                // A script splits this line at spaces, so it has the id in place of the name, which the member chooses.
+                var member = change.Member.ToString();
+                var afterName = member[member.LastIndexOf($"@{change.Member.Instance.Generation:x} ", StringComparison.Ordinal)..];
+                var line = $"{change.Kind} {change.Member.Id.Prefix}{afterName}\n";
+                await ChildProcess.RunShellAsync(changeCommand, line, variables, call.Token);
             }
         }
 

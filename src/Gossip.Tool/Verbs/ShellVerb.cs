@@ -78,7 +78,14 @@ internal static class ShellVerb
     {
         var before = line[..(line.LastIndexOf(' ') + 1)].TrimEnd();
         return before == "explain" || before.EndsWith(" --node", StringComparison.Ordinal) || before.EndsWith(" -n", StringComparison.Ordinal)
-            ? MemberHelpers.Members(node).Select(static member => member.Id.DisplayName)
+            ? MemberHelpers.Members(node).Select(static member => AsWord(member.Id))
             : CompletionVerb.GetCompletions(commands, line, position);
+
+        // A member chooses its own name, which must not become several arguments or an option.
+        static string AsWord(NodeId id) =>
+            id.DisplayName is var name && !name.StartsWith('-')
+            && name.All(static c => char.IsLetterOrDigit(c) || "-_.:~".Contains(c, StringComparison.Ordinal))
+                ? name
+                : id.Prefix;
     }
 }

@@ -10,6 +10,8 @@ namespace Gossip.Tool;
 /// </summary>
 internal static class TableVerb
 {
+    private const int MinIdDigits = 4;
+
     private const int RetryMilliseconds = 200;
 
     public static Command Create() => new Verb("table", "Show the cluster's table and its voters.")
@@ -99,13 +101,16 @@ internal static class TableVerb
             var status = await node.GetTableStatusAsync(call.Token);
             var voters = status.Voters.Concat(status.Coordination?.Voters ?? []).Select(static seat => seat.Node).Distinct().ToList();
             var text = call.Get(voter);
-            var matches = NodeId.TryParse(text, null, out _) || node.View.FindByName(text) is not { } named
-                ? voters.FindAll(id => MemberHelpers.StartsWith(id, text))
-                : voters.FindAll(id => id == named.Id);
+
+            // A short name such as "3" may also be the start of another voter's id, and the wrong voter must not be removed.
+            var named = NodeId.TryParse(text, null, out _) ? null : node.View.FindByName(text);
+            var matches = voters.FindAll(id => id == named?.Id || (text.Length >= MinIdDigits && MemberHelpers.StartsWith(id, text)));
             if (matches is not [var removed])
             {
                 throw new ToolException(
-                    ExitCode.Usage, $"'{text}' matches {(matches.Count == 0 ? "no voter" : "several voters")}. 'gossip table status' lists them.");
+                    ExitCode.Usage,
+                    $"'{text}' matches {(matches.Count == 0 ? "no voter" : "several voters")}. "
+                    + $"Give a name, or at least {MinIdDigits} digits of an id. 'gossip table status' lists them.");
             }
 
             await node.RemoveVoterAsync(removed, call.Token);

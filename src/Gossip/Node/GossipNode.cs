@@ -56,6 +56,8 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Streams = new GossipStreams(_context, options.Streaming, Messages.Service);
         Locks = new GossipLocks(_context, GetCoordinationAsync);
         Store = new GossipStore(_context, GetCoordinationAsync, options.MessageTypes);
+        _context.Meter.Counter("gossip.locks.renewals", "{renewal}",
+            "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => CoordinationOrNull?.Host?.Locks.Renewals ?? 0);
         _registerMetrics = new RegisterMetrics(_context);
         var distributor = new KeyDistributor(_context, Messages.Service);
         Keys = new GossipKeys(KeyRing.Parse(options.EncryptionKeys), distributor);

@@ -8,12 +8,12 @@ namespace Gossip.Primitives;
 /// </summary>
 internal static class NodeNames
 {
-    private static readonly ConditionalWeakTable<object, Func<NodeId, (string Name, ulong Generation)?>> Sources = [];
+    private static readonly ConditionalWeakTable<object, Func<NodeId, (string Name, ulong Generation, bool IsLive)?>> Sources = [];
 
     /// <summary>Adds a source of names, which lasts as long as its owner.</summary>
-    public static void AddSource(object owner, Func<NodeId, (string Name, ulong Generation)?> find) => Sources.Add(owner, find);
+    public static void AddSource(object owner, Func<NodeId, (string Name, ulong Generation, bool IsLive)?> find) => Sources.Add(owner, find);
 
-    /// <summary>Gets the name of a node, or null. The latest generation counts, because the view of a stopped node is outdated.</summary>
-    public static string? Find(NodeId id) =>
-        Sources.Select(source => source.Value(id)).Where(static found => found is not null).MaxBy(static found => found!.Value.Generation)?.Name;
+    /// <summary>Gets the name of a node, or null. The latest generation counts, and then a running node's view, because a stopped node's is outdated.</summary>
+    public static string? Find(NodeId id) => Sources.Select(source => source.Value(id)).Where(static found => found is not null)
+        .MaxBy(static found => (found!.Value.Generation, found.Value.IsLive))?.Name;
 }

@@ -72,7 +72,7 @@ public sealed class TableRecovery
         copy.From.Node,
         copy.Register.Epoch,
         copy.Position.Revision,
-        copy.Accepted.IsNone ? "" : copy.Accepted.ToString(),
+        copy.Accepted.IsNone ? "" : FormattableString.Invariant($"{copy.Accepted.Round}:{copy.Accepted.Proposer.ToKey()}"),
         copy.Position.Digest.ToString(),
         (int)Math.Min(copy.Height, int.MaxValue),
         copy.Age);

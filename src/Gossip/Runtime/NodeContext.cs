@@ -82,7 +82,7 @@ internal sealed class NodeContext : INodeContext
             OwnName = identity.Name,
         };
         Views.Publish(new ClusterView(0, local, [local]));
-        NodeNames.AddSource(Views, id => View.FindName(id));
+        NodeNames.AddSource(Views, id => View.FindName(id) is var (name, generation) ? (name, generation, _state != GossipNodeState.Stopped) : null);
         Hooks.ForwardMemberChanges();
     }
 

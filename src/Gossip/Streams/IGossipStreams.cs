@@ -45,4 +45,8 @@ public static class GossipStreamsExtensions
     /// <inheritdoc cref="IGossipStreams.OpenAsync"/>
     public static Task<IGossipStream> OpenAsync(this IGossipStreams streams, NodeId to, int type, CancellationToken cancellationToken) =>
         streams.OpenAsync(to, type, options: null, cancellationToken);
+
+    /// <inheritdoc cref="IGossipStreams.OpenAsync"/>
+    public static Task<GossipStream> OpenAsync(this GossipStreams streams, NodeId to, int type, CancellationToken cancellationToken) =>
+        streams.OpenAsync(to, type, options: null, cancellationToken);
 }

@@ -62,6 +62,7 @@ public sealed partial class ResultTypeTests
         Assert.Equal(held.Token, Json(held).GetProperty("token").GetInt64());
         Assert.Equal(failed.Error!.Message, Json(failed).GetProperty("error").GetProperty("message").GetString());
         Assert.Equal("tea", Json(new GatheredReply<string>(default, "tea")).GetProperty("reply").GetString());
+        Assert.Equal("tea", JsonSerializer.SerializeToElement(new GatheredReply<string>(default, "tea")).GetProperty("Reply").GetString());
         var voter = Assert.Single(Json(status).GetProperty("voters").EnumerateArray());
         Assert.Equal(($"{status.Voters[0].Address}", "Serving"), (voter.GetProperty("address").GetString(), voter.GetProperty("state").GetString()));
 

@@ -44,6 +44,8 @@ public sealed class GossipStoreTests
         await Assert.ThrowsAsync<PayloadException>(() => _bob.Store.GetAsync<Settings>("key", Token));
         Assert.Null(await _bob.Store.GetAsync<Settings>("missing", Token));
         Assert.Null(await _bob.Store.GetAsync<int?>("missing", Token));
+        Assert.Equal("declared as an object", await _bob.Store.GetAsync<object>("key", Token));
+        Assert.Equal("declared as an object", (await _bob.Store.GetAsync<MessagePayload>("key", Token)).ReadText());
 
         async Task RoundTripAsync<T>(T value)
         {

@@ -62,7 +62,8 @@ public class NodeIdTests
         Assert.Throws<ArgumentException>(() => NodeId.Derive("a", ""));
     }
 
+    /// <summary>No node of another test has this id, so none knows a name for it.</summary>
     [Fact]
-    public void Node_instance_prints_its_prefix_and_generation() =>
-        Assert.Equal("01960f9b@1a2b", new NodeInstance(NodeId.Parse(Digits), 0x1a2b).ToString());
+    public void Node_instance_without_a_name_prints_its_prefix_and_generation() =>
+        Assert.Equal("7e57ab1e@1a2b", new NodeInstance(NodeId.Parse("7e57ab1e" + Guid.NewGuid().ToString("N")[8..]), 0x1a2b).ToString());
 }

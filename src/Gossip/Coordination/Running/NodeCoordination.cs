@@ -58,8 +58,6 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     {
         (_node, _options, _settings, _table, _random, _scheduler) = (node, options, settings, table, random, Scheduler.For(node.TimeProvider));
         _format = new CoordinationFormat(options.LeaseTime);
-        node.Meter.Counter("gossip.locks.renewals", "{renewal}",
-            "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => Host?.Locks.Renewals ?? 0);
     }
 
     public static RegisterRole Role { get; } = new(

@@ -8,7 +8,7 @@ public sealed class StoreEntry
 {
     private readonly MessageTypeRegistry _types;
 
-    /// <summary>Creates an entry, for a test. <see cref="MessagePayload.From{T}(T)"/> encodes its value.</summary>
+    /// <summary>Creates an entry, for a test. <see cref="MessagePayload.From{T}(T)"/> encodes its value, but the store keeps a whole number as text.</summary>
     public StoreEntry(string key, MessagePayload value, long version = 1) => (Key, Value, Version, _types) = (key, value, version, new MessageTypeRegistry());
 
     internal StoreEntry(StoredEntry entry, MessageTypeRegistry types) =>
@@ -35,11 +35,13 @@ public sealed class StoreEntry
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value, never null.</returns>
     /// <exception cref="PayloadException">The value has a different encoding, or cannot be decoded as the type.</exception>
-    public T Read<T>() => _types.Decode<T>(
-        Value.Kind == PayloadKind.Text && !MessagePayload.IsBuiltInType<T>()
-            && long.TryParse(Value.Encoded.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            ? MessagePayload.FromValue(number)
-            : Value);
+    public T Read<T>() => typeof(T) == typeof(MessagePayload) ? (T)(object)Value
+        : typeof(T) == typeof(object) && Value.Kind is PayloadKind.Text or PayloadKind.Bytes ? (T)Value.ReadValue()!
+        : _types.Decode<T>(
+            Value.Kind == PayloadKind.Text && !MessagePayload.IsBuiltInType<T>()
+                && long.TryParse(Value.Encoded.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+                ? MessagePayload.FromValue(number)
+                : Value);
 
     /// <summary>Returns the key with the version, for logs.</summary>
     /// <returns>The text.</returns>

@@ -5,10 +5,10 @@ namespace Gossip;
 
 /// <summary>One member's result for a request that was sent to several members: a reply or an error.</summary>
 /// <typeparam name="TReply">The type of the reply.</typeparam>
-public sealed class GatheredReply<TReply>
+public sealed class GatheredReply<TReply> : GatheredReplyJson<TReply>
 {
     /// <summary>Creates the result of a member that replied.</summary>
-    public GatheredReply(NodeInstance target, TReply reply) => (Target, ReplyOrDefault) = (target, reply);
+    public GatheredReply(NodeInstance target, TReply reply) => (Target, base.Reply) = (target, reply);
 
     /// <summary>Creates the result of a request that failed.</summary>
     public GatheredReply(NodeInstance target, GossipException error) => (Target, Error) = (target, error);
@@ -26,10 +26,18 @@ public sealed class GatheredReply<TReply>
     /// <summary>Gets the reply.</summary>
     /// <exception cref="GossipException">There is no reply. The thrown exception is <see cref="Error"/>.</exception>
     [JsonIgnore]
-    public TReply Reply => Error is null ? ReplyOrDefault! : throw Error;
+    public new TReply Reply => Error is null ? base.Reply! : throw Error;
+}
 
-    /// <summary>Gets the reply, or the default value if there is none. JSON has this property in place of <see cref="Reply"/>, which can throw.</summary>
-    [JsonPropertyName("reply")]
-    [EditorBrowsable(EditorBrowsableState.Advanced)]
-    public TReply? ReplyOrDefault { get; }
+/// <summary>Gives JSON a reply that does not throw. An attribute could rename another property, but that name would ignore the naming policy.</summary>
+/// <typeparam name="TReply">The type of the reply.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public abstract class GatheredReplyJson<TReply>
+{
+    private protected GatheredReplyJson()
+    {
+    }
+
+    /// <summary>Gets the reply, or the default value if there is none.</summary>
+    public TReply? Reply { get; private protected init; }
 }

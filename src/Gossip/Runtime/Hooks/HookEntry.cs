@@ -37,10 +37,10 @@ internal sealed class HookEntry : IDisposable
         }
     }
 
-    /// <summary>The type of events for this hook. The hook also gets events of derived types.</summary>
+    /// <summary>The type of events for this hook: a sealed type, or <see cref="NodeEvent"/> for all events.</summary>
     public Type EventType { get; }
 
-    public bool Wants(Type eventType) => EventType.IsAssignableFrom(eventType);
+    public bool Wants(Type eventType) => ReferenceEquals(EventType, eventType) || ReferenceEquals(EventType, typeof(NodeEvent));
 
     public void Enqueue(NodeEvent nodeEvent)
     {
