@@ -55,7 +55,7 @@ internal sealed class MessagingInstruments
     /// <param name="topic">The topic, or null.</param>
     public async ValueTask<T> MeasureAsync<T>(Func<ValueTask<T>> sending, Func<T, string?> errorOf, string operation, int type, int size, string? topic = null)
     {
-        var started = _host.TimeProvider.GetTimestamp();
+        var started = _host.TimeProvider.GetTicks();
         string? error = null;
         try
         {
@@ -98,6 +98,6 @@ internal sealed class MessagingInstruments
             tags.Add("error.type", error);
         }
 
-        durations.Record(_host.TimeProvider.GetElapsedTime(started).TotalSeconds, tags);
+        durations.Record(_host.TimeProvider.Since(started).TotalSeconds, tags);
     }
 }

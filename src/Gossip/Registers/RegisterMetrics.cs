@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
 
@@ -46,7 +47,7 @@ internal sealed class RegisterMetrics
     public async ValueTask<ClientResult> MeasureAsync(
         AgreementHost host, bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var started = _node.TimeProvider.GetTimestamp();
+        var started = _node.TimeProvider.GetTicks();
         var tags = new TagList { _node.Meter.NodeTag, TagOf(host), { "gossip.operation", isChange ? "change" : "read" } };
         try
         {
@@ -59,7 +60,7 @@ internal sealed class RegisterMetrics
         }
         finally
         {
-            _operations.Record(_node.TimeProvider.GetElapsedTime(started).TotalSeconds, tags);
+            _operations.Record(_node.TimeProvider.Since(started).TotalSeconds, tags);
         }
     }
 

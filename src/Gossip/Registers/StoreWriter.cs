@@ -154,7 +154,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     private async ValueTask RetryAsync(Func<ValueTask> write)
     {
         var isReported = false;
-        var startedAt = _scheduler.Time.GetTimestamp();
+        var startedAt = _scheduler.Time.GetTicks();
         for (var delay = RetryMin; ; delay = delay * 2 < RetryMax ? delay * 2 : RetryMax)
         {
             try
@@ -164,7 +164,7 @@ internal sealed class StoreWriter : IAsyncDisposable
             }
             catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
             {
-                if (!isReported && (e.InnerException is DiskFlushException || _scheduler.Time.GetElapsedTime(startedAt) >= FailureTimeout))
+                if (!isReported && (e.InnerException is DiskFlushException || _scheduler.Time.Since(startedAt) >= FailureTimeout))
                 {
                     isReported = true;
                     _onConditionChanged(new DiskCondition(e, IsPermanent: false));

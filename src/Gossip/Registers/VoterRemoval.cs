@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Registers;
 
 /// <summary>Takes the seat from a voter that an operator has given up. The request to the voters is repeated until they have changed.</summary>
@@ -26,10 +28,10 @@ internal static class VoterRemoval
 
         foreach (var host in registers)
         {
-            var startedAt = time.GetTimestamp();
+            var startedAt = time.GetTicks();
             while (await host.Pump.InvokeAsync((engine, _) => engine.RequestRemoval(node), cancellationToken).ConfigureAwait(false))
             {
-                if (time.GetElapsedTime(startedAt) >= timeout)
+                if (time.Since(startedAt) >= timeout)
                 {
                     throw host.Role.CreateUnavailableException(
                         $"Node {node.DisplayName} was still a voter of the {host.Role.Name} after {timeout}. It may have returned, "

@@ -83,7 +83,7 @@ internal sealed class TableClient : ITableClient
     /// <returns>The hidden row that is in the table afterwards: the existing one, or the one just added.</returns>
     public async Task<ReadOnlyMemory<byte>> GetOrAddHiddenRowAsync(ReadOnlyMemory<byte> row, CancellationToken cancellationToken)
     {
-        var start = _time.GetTimestamp();
+        var start = _time.GetTicks();
         while (true)
         {
             var value = await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
@@ -146,7 +146,7 @@ internal sealed class TableClient : ITableClient
         DateTimeOffset before, Func<TableRow, DateTimeOffset?>? lastSign, TableCleanupScope scope, CancellationToken cancellationToken)
     {
         var rule = new CleanupRule(before, lastSign, scope);
-        var start = _time.GetTimestamp();
+        var start = _time.GetTicks();
         while (true)
         {
             var table = await ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
@@ -240,7 +240,7 @@ internal sealed class TableClient : ITableClient
     private async Task<TableVersion?> WriteAsync(TableChange change, TableVersion expected, string key, int length, CancellationToken cancellationToken)
     {
         ThrowIfStopped();
-        var start = _time.GetTimestamp();
+        var start = _time.GetTicks();
         var body = TableFormat.Encode(change);
         if (!await EnterWriteQueueAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))
         {
@@ -253,7 +253,7 @@ internal sealed class TableClient : ITableClient
         try
         {
             // A long wait in the write queue can use up the timeout. Send the request anyway: if it times out, its error names the members that do not answer.
-            var remaining = Timeout - _time.GetElapsedTime(start);
+            var remaining = Timeout - _time.Since(start);
             result = await ChangeAsync(change, body, remaining > MinTimeout ? remaining : MinTimeout, cancellationToken).ConfigureAwait(false);
             currentStamp = result.Version.Stamp;
         }
@@ -312,7 +312,7 @@ internal sealed class TableClient : ITableClient
 
     private TimeSpan GetRemainingTime(long start)
     {
-        var remaining = Timeout - _time.GetElapsedTime(start);
+        var remaining = Timeout - _time.Since(start);
         return remaining > TimeSpan.Zero
             ? remaining
             : throw new TableUnavailableException(
@@ -343,7 +343,7 @@ internal sealed class TableClient : ITableClient
     /// </summary>
     private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
     {
-        var start = _time.GetTimestamp();
+        var start = _time.GetTicks();
         var hasRemoved = false;
         try
         {

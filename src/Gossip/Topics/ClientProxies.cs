@@ -1,4 +1,5 @@
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Topics;
@@ -56,7 +57,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             }
 
             proxy = FindOrAdd(context.Sender);
-            proxy.RenewedAt = host.TimeProvider.GetTimestamp();
+            proxy.RenewedAt = host.TimeProvider.GetTicks();
             if (version > proxy.Version)
             {
                 ApplyChanges(proxy, isFullList ? ComputeChanges(proxy, changes) : SelectUnapplied(proxy, version, changes));
@@ -177,7 +178,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
                 lock (_gate)
                 {
                     foreach (var (client, proxy) in _proxies
-                        .Where(pair => !IsConnected(pair.Key) || host.TimeProvider.GetElapsedTime(pair.Value.RenewedAt) > Lease)
+                        .Where(pair => !IsConnected(pair.Key) || host.TimeProvider.Since(pair.Value.RenewedAt) > Lease)
                         .ToArray())
                     {
                         proxy.RemoveSubscriptions(local);

@@ -106,7 +106,7 @@ internal sealed class TopicDelivery(
             return await HandleUnmeasuredAsync(subscription, context, cancellationToken).ConfigureAwait(false);
         }
 
-        var started = host.TimeProvider.GetTimestamp();
+        var started = host.TimeProvider.GetTicks();
         var answer = await HandleUnmeasuredAsync(subscription, context, cancellationToken).ConfigureAwait(false);
         instruments.OnHandled(context, started, answer.Outcome);
         return answer;

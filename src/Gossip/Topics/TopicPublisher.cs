@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Topics;
@@ -24,13 +25,13 @@ internal sealed class TopicPublisher(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout);
         cancellationToken.ThrowIfCancellationRequested();
-        var started = host.TimeProvider.GetTimestamp();
+        var started = host.TimeProvider.GetTicks();
         await tracker.CatchUpAsync(options.Timeout / 2, cancellationToken).ConfigureAwait(false);
         var progress = new PublicationProgress(CreatePlan(topic));
         counters.CountPublished();
         for (var isFirstRound = true; progress.Next() is { Count: > 0 } messages; isFirstRound = false)
         {
-            var remaining = options.Timeout - host.TimeProvider.GetElapsedTime(started);
+            var remaining = options.Timeout - host.TimeProvider.Since(started);
             if (remaining <= TimeSpan.Zero)
             {
                 if (isFirstRound)

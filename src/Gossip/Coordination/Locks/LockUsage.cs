@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
 
@@ -29,13 +30,13 @@ internal sealed class LockUsage
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var start = TimeProvider.System.GetTimestamp();
+        var start = TimeProvider.System.GetTicks();
         _waiting.Add();
         try
         {
             var coordination = await _source(cancellationToken).ConfigureAwait(false);
             return await coordination.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false) is { } held
-                ? Track(held, TimeProvider.System.GetElapsedTime(start))
+                ? Track(held, TimeProvider.System.Since(start))
                 : null;
         }
         finally

@@ -188,7 +188,7 @@ internal sealed class HandlerInvocation(
         try
         {
             using var activity = GossipTracing.StartHandle(message.Context, host.Logger);
-            var started = host.TimeProvider.GetTimestamp();
+            var started = host.TimeProvider.GetTicks();
             var running = message.Context.Type < MessageTypeNumber.FirstLibrary
                 ? Invoke(handler, message.Context, token) // a message of the library
                 : host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(handler, message.Context, token));

@@ -27,7 +27,6 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
     private const int MaxPacketsPerSecond = 4096;
 
     private readonly Lock _budgetGate = new();
-    private readonly PumpClock _clock = new(host.TimeProvider);
     private readonly RateLimiter _packets = RateLimiter.FixedWindow(MaxPacketsPerSecond, TimeSpan.FromSeconds(1));
     private readonly RateLimiter _bytes = RateLimiter.FixedWindow(bytesPerSecond, TimeSpan.FromSeconds(1));
     private readonly ConcurrentDictionary<NodeId, NodeId> _routes = new(); // for each node, the member that last relayed a packet from it
@@ -141,7 +140,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
     {
         lock (_budgetGate)
         {
-            var now = _clock.Ticks;
+            var now = host.TimeProvider.GetTicks();
             return _packets.Has(1, now) && _bytes.TryTake(size, now) && _packets.TryTake(1, now);
         }
     }

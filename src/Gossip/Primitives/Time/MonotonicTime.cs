@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Gossip.Primitives;
 
 /// <summary>
@@ -9,6 +11,7 @@ internal static class MonotonicTime
     private const long NanosecondsPerSecond = TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick;
 
     /// <summary>Reads the time. The arithmetic is exact, because a <see cref="double"/> would lose the last digits of a large timestamp.</summary>
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The one place that reads raw timestamps.")]
     public static long GetTicks(this TimeProvider time) => time.TimestampFrequency switch
     {
         TimeSpan.TicksPerSecond => time.GetTimestamp(),
