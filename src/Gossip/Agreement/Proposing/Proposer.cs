@@ -246,30 +246,55 @@ internal sealed class Proposer
         {
             case Moved moved:
                 OnMoved(moved);
-                return;
+                break;
             case Absent { IsOtherStore: true } absent:
                 _outbox.Lost.Add(absent.To);
-                return;
+                break;
             case Absent absent:
                 _opening.OnAbsent(absent);
-                return;
+                break;
             case Staged or Report { IsLeaving: false } when reply.Tag == _change.StageTag:
                 if (_change.OnStaged(reply.From))
                 {
                     Advance();
                 }
 
-                return;
+                break;
             case NeedsBase needs:
                 _rounds.OnNeedsBase(needs);
-                return;
+                break;
+            case { } when reply.Tag == _state.Tag:
+                OnPhaseReply(reply);
+                break;
         }
+    }
 
-        if (reply.Tag != _state.Tag)
+    public void OnTick(long now)
+    {
+        _state.Now = now;
+        _queue.Expire(now);
+        if (now >= _change.StageDeadline)
         {
-            return;
+            _change.End(succeeded: false);
         }
 
+        if (now >= _change.StageResendAt)
+        {
+            _change.Stage(MayStage);
+        }
+
+        if (now >= _state.ResendAt)
+        {
+            Resend();
+        }
+
+        _maintenance?.OnTick(now);
+        Advance();
+    }
+
+    /// <summary>Handles a reply to a request of the current phase.</summary>
+    private void OnPhaseReply(AcceptorReply reply)
+    {
         switch (reply)
         {
             case Promise promise when _state.Phase == ProposerPhase.Preparing:
@@ -299,29 +324,6 @@ internal sealed class Proposer
                 _rounds.Send([reply.From]);
                 break;
         }
-    }
-
-    public void OnTick(long now)
-    {
-        _state.Now = now;
-        _queue.Expire(now);
-        if (now >= _change.StageDeadline)
-        {
-            _change.End(succeeded: false);
-        }
-
-        if (now >= _change.StageResendAt)
-        {
-            _change.Stage(MayStage);
-        }
-
-        if (now >= _state.ResendAt)
-        {
-            Resend();
-        }
-
-        _maintenance?.OnTick(now);
-        Advance();
     }
 
     private void Advance()

@@ -114,6 +114,9 @@ public sealed class ClusterView
     internal (string Name, ulong Generation)? FindName(NodeId id) =>
         Find(id) is { OwnName: not null } member ? (DisplayNameOf(member), member.Instance.Generation) : null;
 
-    private string DisplayNameOf(ClusterMember member) =>
-        member.OwnName is { } name && (_byName ??= Members.ToLookup(static other => other.Name))[name].Count() > 1 ? $"{name}~{member.Id.Prefix}" : member.Name;
+    private string DisplayNameOf(ClusterMember member)
+    {
+        _byName ??= Members.ToLookup(static other => other.Name, StringComparer.Ordinal);
+        return member.OwnName is { } name && _byName[name].Count() > 1 ? $"{name}~{member.Id.Prefix}" : member.Name;
+    }
 }
