@@ -26,7 +26,11 @@ public sealed class LegacyReceiverTests
         Receiver.Messages.Handle(Ordered, NoteAsync, new HandlerOptions { Ordering = MessageOrdering.BySender });
         Receiver.Messages.Handle(ByHeader, NoteAsync, new HandlerOptions { Ordering = MessageOrdering.ByHeader("key") });
         Receiver.Messages.Handle(Unordered, NoteAsync);
-        Receiver.Messages.Handle(Failing, (context, token) => NoteAsync(context, token).IsCompleted ? throw new InvalidOperationException("no stock") : default);
+        Receiver.Messages.Handle(Failing, (context, _) =>
+        {
+            _handled.Enqueue(context.Id);
+            throw new InvalidOperationException("no stock");
+        });
         _cluster.Network.Cut = (from, _, packet) =>
         {
             var reader = new WireReader(packet.AsSpan(PacketHeader.Size));
