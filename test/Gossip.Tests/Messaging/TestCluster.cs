@@ -71,6 +71,9 @@ internal sealed class TestCluster
     }
 
     /// <summary>Carries packets, and moves the clock when nothing else can happen, until a task ends.</summary>
+    /// <summary>Whether the clock stands still, so that no timer adds packets however slow the machine is.</summary>
+    public bool HoldsTime { get; init; }
+
     public async Task<T> Run<T>(Task<T> task)
     {
         await RunUntil(() => task.IsCompleted);
@@ -108,7 +111,7 @@ internal sealed class TestCluster
             }
 
             // Handlers run on other threads: time stands still until they have ended, except those that are meant to hang.
-            var busy = Nodes.Any(node => node.Messages.Service.RunningHandlers > node.Hanging);
+            var busy = HoldsTime || Nodes.Any(node => node.Messages.Service.RunningHandlers > node.Hanging);
             if (busy || idle++ < (Nodes.Any(static node => node.Messages.Service.IsBusy) ? BusyWaits : 3))
             {
                 await Task.Delay(1, TestContext.Current.CancellationToken);

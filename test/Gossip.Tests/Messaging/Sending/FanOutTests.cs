@@ -17,7 +17,7 @@ public class FanOutTests
     [InlineData(Delivery.BestEffort)]
     public async Task Message_to_a_tag_is_encoded_once_and_needs_no_extra_packets(Delivery delivery)
     {
-        var cluster = new TestCluster();
+        var cluster = new TestCluster { HoldsTime = true };
         for (var i = 0; i < Nodes; i++)
         {
             var node = cluster.Add(i is > 0 and <= Tagged ? ["worker"] : []);
