@@ -146,12 +146,12 @@ internal sealed class MessagingService : INodeService
         }
         else if (!_relay.TryRelay(packet))
         {
-            ReportLost(packet);
+            ReportLost(packet, wasReturned: false);
         }
     }
 
     /// <summary>Reports a packet as lost, after it could be neither delivered directly nor relayed by another member.</summary>
-    private void ReportLost(ReadOnlySpan<byte> packet)
+    private void ReportLost(ReadOnlySpan<byte> packet, bool wasReturned)
     {
         var reader = new WireReader(packet[PacketHeader.Size..]);
         while (reader.Next())
@@ -173,7 +173,7 @@ internal sealed class MessagingService : INodeService
             }
             else
             {
-                _legacySender.OnFailure(envelope.Mode, envelope.Address);
+                _legacySender.OnFailure(envelope.Mode, envelope.Address, wasReturned);
             }
         }
     }

@@ -70,10 +70,10 @@ internal sealed class TestCluster
         }
     }
 
-    /// <summary>Carries packets, and moves the clock when nothing else can happen, until a task ends.</summary>
     /// <summary>Whether the clock stands still, so that no timer adds packets however slow the machine is.</summary>
     public bool HoldsTime { get; init; }
 
+    /// <summary>Carries packets, and moves the clock when nothing else can happen, until a task ends.</summary>
     public async Task<T> Run<T>(Task<T> task)
     {
         await RunUntil(() => task.IsCompleted);

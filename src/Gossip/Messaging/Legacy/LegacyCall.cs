@@ -10,6 +10,9 @@ internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnly
     private ITimer? _timer;
     private TimeSpan _retryAt = TimeSpan.MaxValue;
 
+    // A returned packet names no attempt, so it does not prove that no copy of it arrived. The outcome must then leave that open.
+    private bool _wasReturned;
+
     public NodeInstance Target => target;
 
     public MessageMode Mode => mode;
@@ -47,7 +50,7 @@ internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnly
     public bool IsRetryDue => Elapsed >= _retryAt;
 
     public Answer TimeoutAnswer => Peer is null ? Answer.NoSlotWithin(timeout)
-        : Attempts > 0 && Failures >= Attempts ? Answer.NoConnectionWithin(timeout)
+        : Attempts > 0 && Failures >= Attempts && !_wasReturned ? Answer.NoConnectionWithin(timeout)
         : Answer.NoneWithin(timeout);
 
     private TimeSpan Elapsed => time.Since(_started);
@@ -57,9 +60,10 @@ internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnly
     public void OnAttempt() => RetryAfter(RetrySchedule.AfterNoAnswer(++Attempts, body.Length, timeout));
 
     /// <summary>Records that an attempt did not reach the network. The next attempt follows soon, because no answer can arrive.</summary>
-    public void OnFailure()
+    public void OnFailure(bool wasReturned)
     {
         Failures++;
+        _wasReturned |= wasReturned;
         RetryAfter(RetrySchedule.AfterFailure(Attempts));
     }
 

@@ -55,12 +55,12 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
     public void OnAnswer(LegacyCall call, Answer answer, bool isWrongGeneration) =>
         Change(() => End(call, isWrongGeneration && call.Attempts - call.Failures > 1 ? Answer.MemberLeft : answer));
 
-    /// <summary>Handles a transmission that did not reach the network.</summary>
-    public void OnFailure(MessageMode mode, DeliveryAddress address) => Change(() =>
+    /// <summary>Handles a transmission that did not reach the network, or that a relaying member returned.</summary>
+    public void OnFailure(MessageMode mode, DeliveryAddress address, bool wasReturned = false) => Change(() =>
     {
         if (_peers.TryGetValue(address.Target.Id, out var peer) && peer.Instance == address.Target && peer.Find(mode, address.Sequence) is { } call)
         {
-            call.OnFailure();
+            call.OnFailure(wasReturned);
             if (call is { FailsFast: true, Attempts: >= RetrySchedule.FailFastAttempts } && call.Failures >= call.Attempts)
             {
                 End(call, Answer.NoConnectionIn(call.Attempts));

@@ -11,7 +11,7 @@ namespace Gossip.Messaging;
 internal delegate void RelayedPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection connection);
 
 /// <summary>Handles a packet that this node sent and that could not be delivered.</summary>
-internal delegate void LostPacket(ReadOnlySpan<byte> packet);
+internal delegate void LostPacket(ReadOnlySpan<byte> packet, bool wasReturned);
 
 /// <summary>
 /// Relays packets between members that cannot reach each other. The sender passes its packet to a third member. That member forwards the packet unchanged, or
@@ -72,7 +72,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
                 break;
             case MessageKind.Returned when origin == host.Self:
                 _routes.TryRemove(frame.Target.Id, out _);
-                onLost(frame.Packet);
+                onLost(frame.Packet, wasReturned: true);
                 break;
             default:
                 counters.CountDropped();
@@ -91,7 +91,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         if (kind == MessageKind.Relay)
         {
             _routes.TryRemove(frame.Target.Id, out _);
-            onLost(frame.Packet);
+            onLost(frame.Packet, wasReturned: false);
         }
         else if (kind == MessageKind.Relayed && host.View.Find(frame.Header.Sender.Id) is { IsPresent: true } origin)
         {

@@ -27,9 +27,9 @@ internal static partial class GossipLog
     [LoggerMessage(
         7,
         LogLevel.Error,
-        "Another process at {Address} uses this node's identity {Node}. Give each process its own NodeId, or leave NodeId unset. "
+        "Another process at {Address} uses this node's identity {Node} ({Name}). Give each process its own NodeId, or leave NodeId unset. "
             + "Also give each process its own Table.DataDirectory, not a copy.")]
-    public static partial void IdentityConflict(ILogger logger, NodeInstance node, string address);
+    public static partial void IdentityConflict(ILogger logger, NodeId node, string name, string address);
 
     [LoggerMessage(
         8,

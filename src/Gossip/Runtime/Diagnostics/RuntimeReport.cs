@@ -31,7 +31,7 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
                 Counters.BroadcastsReceived.Add();
                 break;
             case EngineEventKind.IdentityConflict when _warningLimit.TryAcquire():
-                GossipLog.IdentityConflict(logger, identity.Instance, engineEvent.Endpoint.ToString());
+                GossipLog.IdentityConflict(logger, identity.Instance.Id, view.Local.Name, engineEvent.Endpoint.ToString());
                 break;
             case EngineEventKind.NewcomerRefused when _refusalLimit.TryAcquire():
                 GossipLog.NewcomerRefused(logger, engineEvent.Subject, engineEvent.Endpoint.ToString(), engineEvent.Reason);
