@@ -8,9 +8,6 @@ internal static class MessageLimits
 {
     public const int MaxFrameSize = FrameFormat.MaxSize;
 
-    /// <summary>The bytes of a frame that are reserved for everything but the payload: packet header, message fields, message headers and encryption.</summary>
-    public const int FrameOverhead = MaxFrameSize - MaxPayloadSize;
-
     public const int MaxPayloadSize = FrameFormat.MaxPayloadSize;
     public const int MaxHeaders = 32;
     public const int MaxHeaderBytes = 4 << 10;

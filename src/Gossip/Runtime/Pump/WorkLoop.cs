@@ -3,8 +3,8 @@ using Gossip.Primitives;
 namespace Gossip.Runtime;
 
 /// <summary>
-/// The loop of a pump, which runs one engine (a protocol's state machine) on one thread at a time. It has no thread of its own: whoever queues work wakes it,
-/// and it runs on that thread or on one of the <see cref="Scheduler"/>.
+/// Runs one engine (a protocol's state machine) on one thread at a time. The loop has no thread of its own. It runs on the thread that queues work, or on
+/// a thread of the <see cref="Scheduler"/>.
 /// </summary>
 internal abstract class WorkLoop(Scheduler scheduler) : IThreadPoolWorkItem
 {
