@@ -13,6 +13,9 @@ internal sealed class LocalSubscriptions
     private readonly HashSet<TopicSubscription> _all = [];
     private uint _roundRobinIndex;
 
+    /// <summary>Rises with every change that can alter what a topic matches. It can be read without the lock.</summary>
+    public long Changes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     public int Count
     {
         get
@@ -79,6 +82,7 @@ internal sealed class LocalSubscriptions
             _interests.Add(subscription.Interest);
             _trie.Add(subscription.Interest.Pattern, subscription);
             _all.Add(subscription);
+            Changes++;
             return _interests.Version;
         }
     }
@@ -93,6 +97,7 @@ internal sealed class LocalSubscriptions
             {
                 _interests.Remove(subscription.Interest);
                 _all.Remove(subscription);
+                Changes++;
             }
 
             return _interests.Version;

@@ -27,6 +27,9 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
     private bool _hasChanged;
     private volatile bool _hasCaughtUp;
 
+    /// <inheritdoc cref="KnownInterests.Changes"/>
+    public long Changes => _known.Changes;
+
     /// <summary>The number of members whose subscriptions are known.</summary>
     public int Count
     {

@@ -11,6 +11,9 @@ internal sealed class KnownInterests
     /// <summary>The number of nodes with known subscriptions.</summary>
     public int Count => _known.Count;
 
+    /// <summary>Rises with every change that can alter what a topic matches. Any thread may read it.</summary>
+    public long Changes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>The known version of a node's subscriptions, or 0.</summary>
     public ulong VersionOf(NodeInstance instance) => _known.GetValueOrDefault(instance)?.Version ?? 0;
 
@@ -118,6 +121,7 @@ internal sealed class KnownInterests
 
         known.Size += InterestSet.SizeOf(interest);
         _trie.Add(interest.Pattern, new Subscriber(instance, interest.Group));
+        Changes++;
         if (interest.Group is { } group)
         {
             _groupRefCounts[group] = _groupRefCounts.GetValueOrDefault(group) + 1;
@@ -133,6 +137,7 @@ internal sealed class KnownInterests
 
         known.Size -= InterestSet.SizeOf(interest);
         _trie.Remove(interest.Pattern, new Subscriber(instance, interest.Group));
+        Changes++;
         if (interest.Group is { } group && --_groupRefCounts[group] == 0)
         {
             _groupRefCounts.Remove(group);
