@@ -57,12 +57,9 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     public string? GetRefusalReason(HandlerEntry handler, int size)
     {
         var freeBytes = options.HandlerBytes - Volatile.Read(ref _bytes);
-
-        // MaxShareFactor limits one handler to 7/8 of the queue. The queue is a seventh larger, so that one handler can still queue HandlerQueue messages.
-        var freeEntries = (long)options.HandlerQueue + (options.HandlerQueue / MaxShareFactor) - _waiting;
         return _closed ? Refusal.Stopping
             : size > freeBytes || handler.Bytes / MaxShareFactor > freeBytes ? Refusal.TargetBufferFull
-            : handler.Waiting / MaxShareFactor < freeEntries || (handler.Waiting == 0 && HasSlot(handler)) ? null
+            : HasEntry(handler.Waiting, _waiting) || (handler.Waiting == 0 && HasSlot(handler)) || HasEntryBesideBatches(handler) ? null
             : Refusal.TargetQueueFull;
     }
 
@@ -190,6 +187,34 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             StartSlots();
             SignalWhenIdle();
             return hasNext;
+        }
+    }
+
+    /// <summary>
+    /// Whether the queue takes another message of a handler. <see cref="MaxShareFactor"/> limits one handler to 7/8 of the queue. The queue is a seventh
+    /// larger, so that one handler can still queue <see cref="MessagingOptions.HandlerQueue"/> messages.
+    /// </summary>
+    private bool HasEntry(int waitingForHandler, int waiting) =>
+        waitingForHandler / MaxShareFactor < (long)options.HandlerQueue + (options.HandlerQueue / MaxShareFactor) - waiting;
+
+    /// <summary>
+    /// Whether a queue that looks full has room. A batch counts as waiting until its end, but each of its answers lets the sender send another message.
+    /// </summary>
+    private bool HasEntryBesideBatches(HandlerEntry handler)
+    {
+        lock (_gate)
+        {
+            var (waitingForHandler, waiting) = (handler.Waiting, _waiting);
+            for (var i = 0; i < _allSlots.Count && _gatedHandlers.Count > 0; i++)
+            {
+                if (_allSlots[i] is { HasBatch: true, Started: > 0 and var started } slot)
+                {
+                    waiting -= started;
+                    waitingForHandler -= slot.Messages[0].Handler == handler ? started : 0;
+                }
+            }
+
+            return HasEntry(waitingForHandler, waiting);
         }
     }
 

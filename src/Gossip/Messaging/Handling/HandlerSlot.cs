@@ -22,6 +22,9 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// <summary>Whether the slot was given a batch of messages. They all count as waiting until the whole batch has been handled.</summary>
     public bool HasBatch { get; private set; }
 
+    /// <summary>The number of the slot's messages that are running or have been handled.</summary>
+    public int Started => Math.Min(Volatile.Read(ref _next), Count);
+
     /// <summary>Gives the slot one message.</summary>
     public void Assign(in InboundMessage message)
     {

@@ -31,6 +31,28 @@ public class FullLaneTests
         Assert.True(answered.Succeeded);
     }
 
+    /// <summary>An ordered handler takes its messages in batches. Each answer makes room in the sender's window, also in the middle of a batch.</summary>
+    [Fact]
+    public async Task Ordered_handler_in_the_middle_of_a_batch_refuses_nothing_that_the_window_allows()
+    {
+        const int messages = 1500, slow = 10;
+        var cluster = new TestCluster { HoldsTime = true };
+        var (a, b) = (cluster.Add([]), cluster.Add([]));
+        var (first, middle, handled) = (new TaskCompletionSource(), new TaskCompletionSource(), 0);
+        using var handler = b.Messages.Handle(
+            Type,
+            (_, _) => Interlocked.Increment(ref handled) switch { 1 => new(first.Task), slow => new(middle.Task), _ => default },
+            new HandlerOptions { Ordering = MessageOrdering.BySender });
+        var sends = Enumerable.Range(0, messages).Select(_ => a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask()).ToArray();
+
+        await cluster.RunUntil(() => cluster.Network.IsEmpty);
+        first.SetResult();
+        await cluster.RunUntil(() => sends[slow - 2].IsCompleted && !b.Messages.Service.IsBusy && cluster.Network.IsEmpty);
+        middle.SetResult();
+
+        Assert.All(await cluster.Run(Task.WhenAll(sends)), static result => Assert.True(result.Succeeded, result.Targets[0].Error));
+    }
+
     /// <summary>
     /// The receiver drops its answers when it considers the sender dead. The sender must then ask whether the lane has space again.
     /// </summary>
