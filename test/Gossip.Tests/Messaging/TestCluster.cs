@@ -14,9 +14,13 @@ internal sealed class TestCluster
     /// <summary>How often the clock waits for a busy node before it takes a step. There is a limit, because a handler may block its thread on purpose.</summary>
     private const int BusyWaits = 200;
 
+    /// <summary>How often in a row the nodes must be found idle after a packet. A thread shows no work between taking it from the pool and beginning it.</summary>
+    private const int IdleWaits = 3;
+
     /// <summary>A far timer is approached in steps, because another thread may be about to set a nearer one, such as that of the next attempt.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
 
+    private readonly TestThreads _threads = TestThreads.OfThisTest();
     private long _version;
 
     public TestCluster(int seed = 1) => Network = new TestNetwork(seed);
@@ -100,19 +104,26 @@ internal sealed class TestCluster
 
     public async Task RunUntil(Func<bool> condition)
     {
-        var idle = 0;
-        while (!condition())
+        var (idle, busy) = (0, 0);
+        while (true)
         {
+            // First, so that the checks below see all that another thread did before it ended.
+            var hasHandlers = Nodes.Any(static node => node.Messages.Service.RunningHandlers > node.Hanging);
+            var isBusy = Network.IsEmpty && (_threads.HasOtherWork || Nodes.Any(static node => node.Messages.Service.IsBusy));
+            if (condition())
+            {
+                return;
+            }
+
             TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
             if (Nodes.Any(static node => node.DoDeferred()) || Network.Step())
             {
-                idle = 0;
+                (idle, busy) = (0, 0);
                 continue;
             }
 
-            // Handlers run on other threads: time stands still until they have ended, except those that are meant to hang.
-            var busy = HoldsTime || Nodes.Any(node => node.Messages.Service.RunningHandlers > node.Hanging);
-            if (busy || idle++ < (Nodes.Any(static node => node.Messages.Service.IsBusy) ? BusyWaits : 3))
+            // Time stands still until handlers have ended, except those that are meant to hang.
+            if (HoldsTime || hasHandlers || (isBusy ? busy++ < BusyWaits : idle++ < IdleWaits))
             {
                 await Task.Delay(1, TestContext.Current.CancellationToken);
                 await Task.Yield(); // the end of a delay overtakes work that waits in the thread pool
@@ -120,7 +131,7 @@ internal sealed class TestCluster
             }
 
             Clock.AdvanceToNext(LongestStep);
-            idle = 2;
+            (idle, busy) = (IdleWaits - 1, 0);
         }
     }
 
