@@ -25,6 +25,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private volatile RegisterValue? _known;
     private volatile Configuration? _voters;
     private volatile TableStatus? _lastStatus;
+    private ClusterView? _readView;
     private Counter _elections;
     private bool _wasLeading;
     private int _isViewPending;
@@ -42,7 +43,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
         Calls = new RegisterCalls(role, _engine, Pump);
-        Succession = new SuccessionWaiters(Pump);
+        Succession = new SuccessionWaiters(Pump, ReadView);
         metrics.Add(this);
     }
 
@@ -89,7 +90,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
             Pump.Post((engine, now) =>
             {
                 Volatile.Write(ref _isViewPending, 0);
-                engine.OnPeers(now, _directory.Read(_node.View));
+                ReadView(engine, now);
             });
         }
     }
@@ -173,7 +174,24 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         _stop.Dispose();
     }
 
-    private TableStatus CreateStatus(AgreementEngine engine, long now) => TableStatusReport.Create(engine, Setup, Role.Facts, _node.View, now);
+    /// <summary>
+    /// Gives the engine the node's current view. Users see a view before <see cref="OnViewChanged"/> is called, so their calls that judge the voters need this.
+    /// </summary>
+    private void ReadView(AgreementEngine engine, long now)
+    {
+        var view = _node.View;
+        if (!ReferenceEquals(view, _readView))
+        {
+            _readView = view;
+            engine.OnPeers(now, _directory.Read(view));
+        }
+    }
+
+    private TableStatus CreateStatus(AgreementEngine engine, long now)
+    {
+        ReadView(engine, now);
+        return TableStatusReport.Create(engine, Setup, Role.Facts, _readView!, now);
+    }
 
     private ValueTask<ClientResult> CallAsync(bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken token) =>
         _metrics.IsEnabled ? _metrics.MeasureAsync(this, isChange, begin, timeout, token) : Calls.CallAsync(isChange, begin, timeout, token);

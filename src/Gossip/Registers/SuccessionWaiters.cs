@@ -6,7 +6,7 @@ namespace Gossip.Registers;
 /// Lets operators recover a register (the table or the lock store) that has permanently lost a majority of its voters. Callers can also wait for the
 /// successor, the new register that replaces it.
 /// </summary>
-internal sealed class SuccessionWaiters(AgreementPump pump)
+internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngine, long> readView)
 {
     private readonly Dictionary<long, TaskCompletionSource<RegisterSurvey>> _surveys = [];
     private TaskCompletionSource<TableSuccession> _nextSuccession = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -22,6 +22,7 @@ internal sealed class SuccessionWaiters(AgreementPump pump)
         var completion = new TaskCompletionSource<RegisterSurvey>(TaskCreationOptions.RunContinuationsAsynchronously);
         pump.Post((engine, now) =>
         {
+            readView(engine, now);
             _surveys.Add(++_lastTicket, completion);
             if (recover)
             {

@@ -100,6 +100,32 @@ public sealed class LockHostingTests
         Assert.True((await CoordinationNodes.LockAsync(nodes[1])).Token > token);
     }
 
+    /// <summary>The pump publishes a view, and then tells the registers. It is held between the two here.</summary>
+    [Fact]
+    public async Task Status_and_recovery_know_a_death_as_soon_as_the_view_shows_it()
+    {
+        await using var nodes = await CoordinationNodes.StartAsync();
+        var survivor = nodes[0];
+        await CoordinationNodes.SetAsync(survivor, "color", "blue");
+        await Task.WhenAll(nodes.Nodes.Skip(1).ToArray().Select(nodes.KillAsync));
+
+        Task<TableStatus> status = null!;
+        Task<TableSuccession> recovery = null!;
+        await survivor.Runtime.Pump.CallAsync(
+            (_, _) =>
+            {
+                var view = survivor.View;
+                survivor.Runtime.Views.Publish(
+                    new ClusterView(view.Version + 1, view.Local, [.. view.Members.Select(static member => member.IsLocal ? member : member with { State = MemberState.Dead })]));
+                (status, recovery) = (survivor.GetTableStatusAsync(Token), survivor.CoordinationRecovery.RecoverAsync(Token));
+                SpinWait.SpinUntil(() => status.IsCompleted && recovery.IsCompleted, TimeSpan.FromMinutes(1));
+            },
+            Token);
+
+        Assert.Equal(1, (await recovery.InTime()).Ordinal);
+        Assert.False((await status).HasQuorum);
+    }
+
     [Fact]
     public async Task Recovered_register_grants_a_lock_after_its_holder_has_lost_it()
     {

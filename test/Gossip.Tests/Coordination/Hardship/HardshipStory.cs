@@ -103,7 +103,7 @@ public abstract class HardshipStory : IAsyncLifetime
         if (isKilled)
         {
             voter.Kill();
-            await other.DoAsync("recover");
+            await other.DoAsync($"recover {voter.Id}");
         }
         else
         {

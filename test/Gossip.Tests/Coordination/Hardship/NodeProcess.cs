@@ -36,7 +36,7 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public async Task StartedAsync()
     {
-        var report = await _answers.NextAsync();
+        var report = await NextAsync(_answers, "started");
         Id = NodeId.Parse(report[2]);
         _relay?.ForwardTo(Id, IPEndPoint.Parse(report[3]));
     }
@@ -44,14 +44,13 @@ internal sealed class NodeProcess : IAsyncDisposable
     public async Task DoAsync(string command)
     {
         await _process.WriteLineAsync(command);
-        await _answers.NextAsync();
+        await NextAsync(_answers, "did");
     }
 
     /// <summary>Waits for the next report about the lock. Returns its time, which all processes of a machine count alike, and its fencing token.</summary>
     public async Task<(long At, long Token)> ExpectAsync(string word)
     {
-        var report = await _lockReports.NextAsync();
-        Assert.Equal(word, report[1]);
+        var report = await NextAsync(_lockReports, word);
         return (long.Parse(report[0], CultureInfo.InvariantCulture), long.Parse(report.ElementAtOrDefault(2) ?? "0", CultureInfo.InvariantCulture));
     }
 
@@ -59,7 +58,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     public async Task StopAsync()
     {
         await _process.WriteLineAsync("stop");
-        Assert.Equal(0, await _process.WaitForExitAsync());
+        Assert.True(await _process.WaitForExitAsync() == 0, $"The node did not stop in order:\n{_process.Output}");
     }
 
     public void Kill() => _process.Kill();
@@ -70,6 +69,15 @@ internal sealed class NodeProcess : IAsyncDisposable
     public void Resume() => Count(-1);
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
+
+    /// <summary>Takes the next report. Fails with the output of the process if the report has another word, or does not come.</summary>
+    private async Task<string[]> NextAsync(Channel<string[]> reports, string word)
+    {
+        string[]? report = null;
+        await _process.WhenAsync(_ => reports.Reader.TryRead(out report));
+        Assert.True(report![1] == word, $"The node did not report '{word}', but '{string.Join(' ', report[1..])}':\n{_process.Output}");
+        return report;
+    }
 
     private void Count(int change)
     {

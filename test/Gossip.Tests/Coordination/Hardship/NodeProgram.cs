@@ -48,28 +48,41 @@ public sealed class NodeProgram
         Task? flood = null;
         while (Console.ReadLine() is not (null or "stop") and var command)
         {
-            switch (command)
+            try
             {
-                case "hold":
-                    new Thread(() => Hold(node)) { IsBackground = true }.Start();
-                    break;
-                case "starve":
-                    starved ??= new StarvedPool();
-                    break;
-                case "recover":
-                    SpinWait.SpinUntil(() => node.View.Members.Any(static member => member.State == MemberState.Dead));
-                    BlockingCall.Run(() => node.TableRecovery.RecoverAsync());
-                    BlockingCall.Run(() => node.CoordinationRecovery.RecoverAsync());
-                    break;
-                case "flood":
-                    flood ??= Task.WhenAll(Enumerable.Range(0, FloodWriters).Select(writer => FloodAsync(node, $"flood/{writer}")));
-                    break;
+                Do(command.Split(' '));
+                Report($"did {command}");
             }
-
-            Report($"did {command}");
+            catch (Exception error)
+            {
+                Report($"failed {command}: {error.ToString().ReplaceLineEndings(" ")}");
+            }
         }
 
         starved?.Dispose(); // an orderly stop runs on the pool
+
+        void Do(string[] command)
+        {
+            switch (command)
+            {
+                case ["hold"]:
+                    new Thread(() => Hold(node)) { IsBackground = true }.Start();
+                    break;
+                case ["starve"]:
+                    starved ??= new StarvedPool();
+                    break;
+                case ["recover", var voter]:
+                    SpinWait.SpinUntil(() => node.View.Find(NodeId.Parse(voter))?.IsPresent != true);
+                    BlockingCall.Run(() => node.TableRecovery.RecoverAsync());
+                    BlockingCall.Run(() => node.CoordinationRecovery.RecoverAsync());
+                    break;
+                case ["flood"]:
+                    flood ??= Task.WhenAll(Enumerable.Range(0, FloodWriters).Select(writer => FloodAsync(node, $"flood/{writer}")));
+                    break;
+                default:
+                    throw new ArgumentException("There is no such command.", nameof(command));
+            }
+        }
     }
 
     private static async Task FloodAsync(GossipNode node, string key)
