@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
@@ -19,13 +20,27 @@ public readonly struct MessagePayload
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
+    // These four fields share eight bytes, because payloads are copied on all hot paths.
     private readonly PayloadKind _kind;
+    private readonly ushort _replyType;
+    private readonly byte _compressorId;
+    private readonly bool _hasReplyHeaders;
 
     internal MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compressorId = 0)
     {
         _kind = kind;
         Encoded = encoded;
-        CompressorId = compressorId;
+        _compressorId = (byte)compressorId;
+    }
+
+    private MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compressorId, int replyType, IReadOnlyDictionary<string, string>? replyHeaders)
+        : this(kind, encoded, compressorId)
+    {
+        _replyType = (ushort)replyType;
+        if (replyHeaders is { Count: > 0 })
+        {
+            (Encoded, _hasReplyHeaders) = (BytesWithHeaders.Attach(encoded, replyHeaders), true);
+        }
     }
 
     /// <summary>An empty payload, for messages whose type alone carries the meaning.</summary>
@@ -41,10 +56,21 @@ public readonly struct MessagePayload
     public int Size => Encoded.Length;
 
     /// <summary>
+    /// The message type number of a reply. Null if the handler returned a payload without a type, or if its node has a version that sends none. Typed handlers,
+    /// <c>Messages.Payload(value)</c> and <c>WithReplyType</c> set it. It is sent only with a reply.
+    /// </summary>
+    public int? ReplyType => _replyType == 0 ? null : _replyType;
+
+    /// <summary>The headers of a reply, with case-sensitive keys. <c>WithReplyHeaders</c> sets them. They are sent only with a reply.</summary>
+    public IReadOnlyDictionary<string, string> ReplyHeaders => ReplyHeadersOrNull ?? ReadOnlyDictionary<string, string>.Empty;
+
+    internal IReadOnlyDictionary<string, string>? ReplyHeadersOrNull => _hasReplyHeaders ? BytesWithHeaders.HeadersOf(Encoded) : null;
+
+    /// <summary>
     /// The id of the compressor that was applied to the content, or 0 for none. Payloads are compressed only for the network, so users never see a compressed
     /// payload.
     /// </summary>
-    internal int CompressorId { get; }
+    internal int CompressorId => _compressorId;
 
     /// <summary>Creates a payload from bytes, without a copy. Do not change them until the message is sent.</summary>
     /// <param name="bytes">The bytes.</param>
@@ -261,12 +287,20 @@ public readonly struct MessagePayload
     /// <summary>Copies the payload into memory of its own.</summary>
     internal MessagePayload Copy() => new(Kind, Encoded.ToArray(), CompressorId);
 
-    /// <summary>Creates the compressed form of the payload.</summary>
-    internal MessagePayload Compressed(int compressorId, ReadOnlyMemory<byte> bytes) => new(Kind, bytes, compressorId);
+    /// <summary>Creates the compressed form of the payload, or a part of it. A reply keeps its type and headers.</summary>
+    internal MessagePayload WithBytes(int compressorId, ReadOnlyMemory<byte> bytes) => new(Kind, bytes, compressorId, _replyType, ReplyHeadersOrNull);
+
+    /// <summary>Sets the type and the headers of a reply. The caller has checked both, and the headers never change.</summary>
+    internal MessagePayload AsReply(int? type, IReadOnlyDictionary<string, string>? headers) => new(_kind, Encoded, _compressorId, type ?? 0, headers);
 
     /// <summary>Whether a type is sent as it is, so that it needs no registration.</summary>
-    internal static bool IsBuiltInType<T>() =>
-        typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) || typeof(T) == typeof(string) || typeof(T) == typeof(JsonElement);
+    internal static bool IsBuiltInType<T>() => BuiltInKind<T>() is not null;
+
+    internal static PayloadKind? BuiltInKind<T>() =>
+        typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) ? PayloadKind.Bytes
+        : typeof(T) == typeof(string) ? PayloadKind.Text
+        : typeof(T) == typeof(JsonElement) ? PayloadKind.Json
+        : null;
 
     internal static bool TryFromBuiltInType<T>(T value, out MessagePayload payload)
     {

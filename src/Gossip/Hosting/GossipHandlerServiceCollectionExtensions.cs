@@ -45,7 +45,7 @@ public static class GossipHandlerServiceCollectionExtensions
     /// <typeparam name="TRequest">
     /// The type of the request. It must be registered with <see cref="GossipOptions.MessageTypes"/> before the node is created.
     /// </typeparam>
-    /// <typeparam name="TReply">The type of the reply. It must be registered, too.</typeparam>
+    /// <typeparam name="TReply">The type of the reply. It must be registered, too, or be <see cref="MessageReply"/>.</typeparam>
     /// <typeparam name="THandler">The service.</typeparam>
     /// <param name="services">The service collection.</param>
     /// <param name="options">The handler's concurrency and ordering. By default, it handles many requests concurrently, in no particular order.</param>

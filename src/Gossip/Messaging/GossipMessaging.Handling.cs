@@ -90,9 +90,9 @@ public sealed partial class GossipMessaging
         Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        _ = _types.NumberOf<TReply>();
+        var replies = new ReplyFormat<TReply>(_types);
         return HandleRequest(_types.NumberOf<TRequest>(), async (context, cancellationToken) =>
-            Payload(await handler(context.Read<TRequest>(), context, cancellationToken).ConfigureAwait(false)), options);
+            replies.Encode(await handler(context.Read<TRequest>(), context, cancellationToken).ConfigureAwait(false)), options);
     }
 
     /// <inheritdoc/>

@@ -28,10 +28,14 @@ public sealed partial class GossipMessaging : IGossipMessaging
     /// <summary>Encodes an object of a registered type, for the methods that take a type number.</summary>
     /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
     /// <param name="value">The object.</param>
-    /// <returns>The payload.</returns>
+    /// <returns>The payload. As a reply, it has the number of its type: see <see cref="MessagePayload.ReplyType"/>.</returns>
     /// <exception cref="MessageTypeException">The type is not registered.</exception>
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
-    public MessagePayload Payload<T>(T value) => _types.Encode(value).Payload;
+    public MessagePayload Payload<T>(T value)
+    {
+        var (type, payload) = _types.Encode(value);
+        return payload.AsReply(type, headers: null);
+    }
 
     /// <inheritdoc/>
     public ValueTask<SendResult> SendAsync<T>(Target target, T message, SendOptions? options = null, CancellationToken cancellationToken = default)
@@ -49,9 +53,9 @@ public sealed partial class GossipMessaging : IGossipMessaging
     public async Task<TReply> RequestAsync<TRequest, TReply>(
         NodeId to, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {
-        _ = _types.NumberOf<TReply>();
+        var replies = new ReplyFormat<TReply>(_types);
         var (type, payload) = _types.Encode(request);
-        return _types.Decode<TReply>(await _calls.RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
+        return replies.Decode(await _calls.RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 
     /// <inheritdoc/>
@@ -103,9 +107,9 @@ public sealed partial class GossipMessaging : IGossipMessaging
         Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(target);
-        _ = _types.NumberOf<TReply>();
+        var replies = new ReplyFormat<TReply>(_types);
         var (type, payload) = _types.Encode(request);
-        return _calls.GatherAsync<TReply>(target, type, payload, reply => _types.Decode<TReply>(reply), options, cancellationToken);
+        return _calls.GatherAsync<TReply>(target, type, payload, reply => replies.Decode(reply), options, cancellationToken);
     }
 
     /// <summary>Sends a request with a type number to all members of a target. See <see cref="RequestEachAsync{TRequest, TReply}"/>.</summary>

@@ -49,7 +49,7 @@ public interface IGossipMessaging
 
     /// <summary>Sends a request to a member and waits for the reply.</summary>
     /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of the reply. It must be registered.</typeparam>
+    /// <typeparam name="TReply">The type of the reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="to">The member. A node cannot send a request to itself.</param>
     /// <param name="request">The request.</param>
     /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
@@ -64,7 +64,7 @@ public interface IGossipMessaging
     /// <exception cref="RequestTimeoutException">No reply arrived within the timeout.</exception>
     /// <exception cref="MemberUnreachableException">The member is unknown or could not be reached, or it has left, died or restarted.</exception>
     /// <exception cref="MessageTypeException">A type is not registered, or the type number is out of range.</exception>
-    /// <exception cref="PayloadException">The request cannot be encoded, or the reply cannot be read as its type.</exception>
+    /// <exception cref="PayloadException">The request cannot be encoded, or the reply has another type or cannot be read.</exception>
     /// <exception cref="MessageTooLargeException">
     /// The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>, or the headers exceed their limits (32 headers, 4096 bytes).
     /// </exception>
@@ -95,7 +95,7 @@ public interface IGossipMessaging
     /// </summary>
     /// <remarks>Ending the enumeration early cancels the remaining requests and the tokens of their handlers.</remarks>
     /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of the replies. It must be registered.</typeparam>
+    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="target">The recipients. The node never sends a request to itself.</param>
     /// <param name="request">The request.</param>
     /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
@@ -135,7 +135,7 @@ public interface IGossipMessaging
 
     /// <summary>Registers a handler for the requests of a registered type.</summary>
     /// <typeparam name="TRequest">The type of the requests. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of the replies. It must be registered.</typeparam>
+    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="handler">
     /// Returns the reply to a request. Many calls can run at the same time. The cancellation token fires when the request is cancelled or times out, or when
     /// the node stops. If the handler throws, the sender gets a <see cref="RemoteHandlerException"/>.

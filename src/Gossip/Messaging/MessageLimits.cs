@@ -40,11 +40,22 @@ internal static class MessageLimits
         CheckPayload(payload, limit);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, MaxTimeout);
-        if (headers is null)
+        if (headers is not null)
         {
-            return;
+            CheckHeaders(headers);
         }
+    }
 
+    /// <summary>Copies the headers of a reply, which are read later under the lock of a lane.</summary>
+    public static IReadOnlyDictionary<string, string> CheckedCopy(IReadOnlyDictionary<string, string>? headers)
+    {
+        var copy = headers is null ? EmptyHeaders : new Dictionary<string, string>(headers, StringComparer.Ordinal).AsReadOnly();
+        CheckHeaders(copy);
+        return copy;
+    }
+
+    private static void CheckHeaders(IReadOnlyDictionary<string, string> headers)
+    {
         if (headers.Count > MaxHeaders)
         {
             throw new MessageTooLargeException($"The message has {headers.Count} headers. Send at most {MaxHeaders}.");

@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Messaging;
 using Gossip.Operations;
 using Gossip.Security;
 using Gossip.Topics;
@@ -60,6 +61,7 @@ public class WireDocumentTests
     /// <summary>Encodes the messages that a packet or a file holds as bytes.</summary>
     private static IEnumerable<(string Message, byte[] Bytes)> Bodies()
     {
+        var reply = MessagePayload.Empty.WithReplyType(200).WithReplyHeaders(new Dictionary<string, string> { ["k"] = "v" });
         var (node, time, random) = (NodeId.Read([.. Enumerable.Repeat((byte)1, NodeId.Size)]), DateTimeOffset.UnixEpoch, new RandomValues(seed: 1));
         var key = new RingKey(new byte[32], GossipCipher.ChaCha20Poly1305);
         var activity = new NodeActivity { MessagesSent = 1, MessagesReceived = 1, HandlerErrors = 1, MessagesWaiting = 1, HandlersRunning = 1, HealthScore = 1 };
@@ -70,6 +72,8 @@ public class WireDocumentTests
             ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
             ("Interests", InterestFormat.EncodeChanges(1, [new InterestChange(new Interest("a", "g"), IsWithdrawn: true)]).ToArray()),
             ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1) }.Encode().ToArray()),
+            ("Answer", WireEncoding.Encode(reply, static (ref WireWriter writer, MessagePayload payload) =>
+                AnswerFields.Write(ref writer, MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1)).ToArray()),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
             ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time }).Encode()),

@@ -75,7 +75,7 @@ internal static class Refusal
 
 /// <summary>
 /// The wire format of an answer: either a receipt, which reports the outcome of a reliable message, or the reply to a request. Both have an address, an
-/// outcome and an error text. A reply can also have a payload, or the type of an exception.
+/// outcome and an error text. A reply can also have a payload with its type and headers, or the type of an exception.
 /// </summary>
 internal ref struct AnswerFields
 {
@@ -94,6 +94,8 @@ internal ref struct AnswerFields
 
     // Field 12 belongs to DeliveryAddress.
     private const int CountField = 13;
+    private const int TypeField = 14;
+    private const int HeaderField = 15;
 
     private const int MaxFixedSize = 48; // in bytes: the numeric fields after the address, plus the payload's field key and length
 
@@ -107,6 +109,9 @@ internal ref struct AnswerFields
     private ulong _partsId;
     private int _partsCount;
     private int _count;
+    private int _type;
+    private MessageHeaders _headers;
+    private ReadOnlySpan<byte> _source;
 
     public readonly DeliveryAddress Address => _address;
 
@@ -120,6 +125,7 @@ internal ref struct AnswerFields
     public static bool TryRead(ReadOnlySpan<byte> source, out AnswerFields answer)
     {
         answer = default;
+        answer._source = source;
         var reader = new WireReader(source);
         while (reader.Next())
         {
@@ -157,6 +163,12 @@ internal ref struct AnswerFields
                 case CountField:
                     reader.Read(ref answer._count);
                     break;
+                case TypeField:
+                    reader.Read(ref answer._type);
+                    break;
+                case HeaderField:
+                    answer._headers.ValidateAndCount(reader.Bytes);
+                    break;
                 default:
                     break;
             }
@@ -166,6 +178,8 @@ internal ref struct AnswerFields
         return !reader.Malformed
             && answer._outcome is >= (int)SendOutcome.Handled and <= (int)SendOutcome.Refused
             && answer._count <= MaxCount
+            && answer._type <= MessageTypeNumber.Max
+            && answer._headers.IsValid
             && answer._error.Length <= MessageLimits.MaxErrorBytes
             && answer._errorType.Length <= MessageLimits.MaxErrorTypeBytes
             && answer._payload.Length <= MessageLimits.MaxPayloadSize;
@@ -190,7 +204,7 @@ internal ref struct AnswerFields
             }
 
             return formats.TryDecode(_codec, _compression, _payload, reassembled, out var reply, out var refusal)
-                ? new Answer(SendOutcome.Handled, Reply: reply)
+                ? new Answer(SendOutcome.Handled, Reply: reply.AsReply(_type, _headers.IsEmpty ? null : _headers.Read(_source, HeaderField)))
                 : Answer.Refused(refusal);
         }
 
@@ -198,7 +212,7 @@ internal ref struct AnswerFields
     }
 
     public static int SizeBound(in Answer answer) =>
-        DataPacket.MaxFraming + DeliveryAddress.MaxSize + MaxFixedSize + answer.Reply.Size
+        DataPacket.MaxFraming + DeliveryAddress.MaxSize + MaxFixedSize + answer.Reply.Size + MessageHeaders.SizeBound(answer.Reply.ReplyHeadersOrNull)
         + (answer is { Error: null, ErrorType: null } ? 0 : MessageLimits.MaxErrorBytes + MessageLimits.MaxErrorTypeBytes);
 
     public static void Write(ref WireWriter writer, MessageKind kind, in DeliveryAddress address, in Answer answer, int count)
@@ -223,6 +237,8 @@ internal ref struct AnswerFields
             writer.Bytes(PayloadField, answer.Reply.Encoded.Span);
             writer.Number(PartsIdField, answer.Parts.Id);
             writer.Number(PartsCountField, answer.Parts.Count);
+            writer.Number(TypeField, answer.Reply.ReplyType ?? 0);
+            MessageHeaders.Write(ref writer, HeaderField, answer.Reply.ReplyHeadersOrNull);
         }
 
         if (answer.ErrorType is { } type)

@@ -29,7 +29,6 @@ internal ref struct Envelope
     private const int PartsCountField = 14;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
-    private const int MaxHeaderFraming = 12;
 
     private ReadOnlySpan<byte> _source;
     private ReadOnlySpan<byte> _payload;
@@ -96,7 +95,7 @@ internal ref struct Envelope
 
     /// <summary>An upper bound for the size of <see cref="WriteBody"/>'s output, in bytes.</summary>
     public static int BodySizeBound(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers) =>
-        MaxFixedSize + payload.Size + MessageLimits.HeaderBytes(headers) + ((headers?.Count ?? 0) * MaxHeaderFraming);
+        MaxFixedSize + payload.Size + MessageHeaders.SizeBound(headers);
 
     /// <summary>Writes the fields that are the same for all targets.</summary>
     public static void WriteBody(

@@ -10,6 +10,7 @@ internal struct MessageHeaders
 {
     private const int KeyField = 1;
     private const int ValueField = 2;
+    private const int MaxFraming = 12; // the keys and lengths of one header
 
     private int _count;
     private int _bytes;
@@ -17,6 +18,12 @@ internal struct MessageHeaders
 
     /// <summary>Whether the headers are well-formed and within the limits.</summary>
     public readonly bool IsValid => !_isMalformed && _count <= MessageLimits.MaxHeaders && _bytes <= MessageLimits.MaxHeaderBytes;
+
+    public readonly bool IsEmpty => _count == 0;
+
+    /// <summary>An upper bound for the size of <see cref="Write"/>'s output, in bytes.</summary>
+    public static int SizeBound(IReadOnlyDictionary<string, string>? headers) =>
+        headers is null ? 0 : MessageLimits.HeaderBytes(headers) + (headers.Count * MaxFraming);
 
     /// <summary>Writes each header as a repeated field with the number <paramref name="field"/>.</summary>
     public static void Write(ref WireWriter writer, int field, IReadOnlyDictionary<string, string>? headers)

@@ -36,7 +36,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
 
     /// <summary>Gets the tail of the payload, which the message itself carries.</summary>
     public static MessagePayload GetTail(in MessagePayload payload, PartList list) =>
-        new(payload.Kind, payload.Encoded[(list.Count * PartFormat.PartSize)..], payload.CompressorId);
+        payload.WithBytes(payload.CompressorId, payload.Encoded[(list.Count * PartFormat.PartSize)..]);
 
     /// <summary>
     /// Sends the parts of a payload to one generation of a node. Returns null if all parts arrived, otherwise the outcome of a part that failed.

@@ -138,7 +138,7 @@ internal sealed class PayloadCompression
         {
             BinaryPrimitives.WriteInt32LittleEndian(buffer, payload.Size);
             return compressor.TryCompress(payload.Encoded.Span, buffer.AsSpan(SizePrefixLength, limit - SizePrefixLength), out var written)
-                ? payload.Compressed(compressor.Id, buffer.AsSpan(0, SizePrefixLength + written).ToArray())
+                ? payload.WithBytes(compressor.Id, buffer.AsSpan(0, SizePrefixLength + written).ToArray())
                 : payload;
         }
         catch (Exception)

@@ -80,6 +80,22 @@ public class DataPacketTests
     }
 
     [Fact]
+    public void Reply_with_type_and_header_has_fixed_bytes()
+    {
+        var packet = new byte[256];
+        var reply = MessagePayload.FromText("ok").WithReplyType(200).WithReplyHeaders(new Dictionary<string, string> { ["k"] = "v" });
+        var size = DataPacket.WriteAnswer(packet, Header, MessageKind.Reply, To, new Answer(SendOutcome.Handled, Reply: reply));
+        AssertBytes(HeaderBytes + "92022A" + Address + "2001" + "3002" + "42026F6B" + "70C801" + "7A060A016B120176", packet.AsSpan(0, size));
+    }
+
+    [Theory]
+    [InlineData("70FFFF03", 32, true)]
+    [InlineData("70808004", 0, false)] // type 65536
+    [InlineData("", 33, false)]
+    public void Reply_is_malformed_beyond_the_limits_of_type_and_headers(string type, int headers, bool isValid) => Assert.Equal(
+        isValid, AnswerFields.TryRead(Convert.FromHexString(Address + "2001" + type + string.Concat(Enumerable.Repeat("7A030A016B", headers))), out _));
+
+    [Fact]
     public void Cancel_has_fixed_bytes()
     {
         var packet = new byte[256];

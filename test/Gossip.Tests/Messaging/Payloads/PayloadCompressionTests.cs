@@ -170,7 +170,7 @@ public sealed class PayloadCompressionTests
         Assert.Null(await SendAsync(good));
         Assert.Contains("4097 bytes, but the receiver's MessagingOptions.MaxInflatedSize allows 4096", await SendAsync(compression.CompressForAll(MessagePayload.FromBytes(new byte[4097]))), StringComparison.Ordinal);
         Assert.Contains("2147483647 bytes", await SendAsync(WithSize(good, int.MaxValue)), StringComparison.Ordinal);
-        foreach (var wrong in new[] { WithSize(good, 4095), WithSize(good, 0), WithSize(good, -1), good.Compressed(1, new byte[3]), good.Compressed(1, new byte[] { 1, 0, 0, 0 }) })
+        foreach (var wrong in new[] { WithSize(good, 4095), WithSize(good, 0), WithSize(good, -1), good.WithBytes(1, new byte[3]), good.WithBytes(1, new byte[] { 1, 0, 0, 0 }) })
         {
             Assert.Equal(Refusal.Malformed, await SendAsync(wrong));
         }
@@ -185,7 +185,7 @@ public sealed class PayloadCompressionTests
         {
             var bytes = payload.Encoded.ToArray();
             BinaryPrimitives.WriteInt32LittleEndian(bytes, size);
-            return payload.Compressed(payload.CompressorId, bytes);
+            return payload.WithBytes(payload.CompressorId, bytes);
         }
     }
 

@@ -1,0 +1,25 @@
+namespace Gossip.Messaging;
+
+/// <summary>Writes replies with the number of their type, and refuses to read a reply that has the number of another type.</summary>
+/// <param name="types">The registry. The constructor throws a <see cref="MessageTypeException"/> if it lacks a type that needs a number.</param>
+internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
+{
+    // Text, bytes and JSON elements need no number, because the kind of the payload identifies them.
+    private readonly int? _number =
+        typeof(T) == typeof(MessageReply) || MessagePayload.IsBuiltInType<T>() ? types.NumberOrNull<T>() : types.NumberOf<T>();
+
+    public MessagePayload Encode(T value) =>
+        value is MessageReply reply ? reply.Encode(types)
+        : (_number is null ? types.EncodeValue(value) : types.Encode(value)).Payload.AsReply(_number, headers: null);
+
+    /// <summary>Whether a reply is known to be a <typeparamref name="T"/>.</summary>
+    public bool Matches(in MessagePayload reply) => MessagePayload.BuiltInKind<T>() is { } kind ? reply.Kind == kind : reply.ReplyType == _number;
+
+    public T Decode(in MessagePayload reply) =>
+        typeof(T) == typeof(MessageReply) ? (T)(object)MessageReply.Of(reply, types)
+        : reply.ReplyType is not { } actual || Matches(reply) ? types.Decode<T>(reply)
+        : throw new PayloadException(
+            $"The reply is {types.Find(actual)?.ToString() ?? "of a type that this node has not registered"} (message type {actual}), but {typeof(T)}"
+            + $"{(_number is null ? "" : $" (message type {_number})")} was expected. Register each type with the same number on all nodes. "
+            + $"If the handler answers with several types, request a {nameof(MessageReply)}.");
+}
