@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip;
 using Gossip.Hosting;
+using Gossip.Topics;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers services as message handlers.</summary>
+/// <summary>Registers services as message handlers and subscribers.</summary>
 public static class GossipHandlerServiceCollectionExtensions
 {
     /// <summary>
@@ -26,16 +27,7 @@ public static class GossipHandlerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.TryAddScoped<THandler>();
-        return services.AddSingleton(new ScopedHandler((messages, scopes) => messages.Handle<TMessage>(
-            async (message, context, cancellationToken) =>
-            {
-                var scope = scopes.CreateAsyncScope();
-                await using (scope.ConfigureAwait(false))
-                {
-                    await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(message, context, cancellationToken).ConfigureAwait(false);
-                }
-            },
-            options)));
+        return services.AddSingleton(new ScopedHandler((messages, scopes) => messages.Handle(InScope<TMessage, THandler>(scopes), options)));
     }
 
     /// <summary>
@@ -60,15 +52,61 @@ public static class GossipHandlerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.TryAddScoped<THandler>();
-        return services.AddSingleton(new ScopedHandler((messages, scopes) => messages.HandleRequest<TRequest, TReply>(
-            async (request, context, cancellationToken) =>
-            {
-                var scope = scopes.CreateAsyncScope();
-                await using (scope.ConfigureAwait(false))
-                {
-                    return await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(request, context, cancellationToken).ConfigureAwait(false);
-                }
-            },
-            options)));
+        return services.AddSingleton(new ScopedHandler((messages, scopes) => messages.HandleRequest(InScope<TRequest, TReply, THandler>(scopes), options)));
     }
+
+    /// <summary>
+    /// Subscribes a service to topics while the host runs, through <see cref="IGossipTopics.SubscribeAsync{T}"/>. Each publication is handled in its own
+    /// service scope. The service is scoped, unless it is already registered with another lifetime.
+    /// </summary>
+    /// <typeparam name="TMessage">The type of the publications. It needs no registration, except with trimming.</typeparam>
+    /// <typeparam name="THandler">The service.</typeparam>
+    /// <param name="services">The service collection.</param>
+    /// <param name="pattern">The pattern, such as <c>orders.*.created</c>. See <see cref="TopicPattern"/>.</param>
+    /// <param name="options">The queue group and other options of the subscription.</param>
+    /// <returns>The service collection.</returns>
+    /// <remarks>
+    /// The subscription begins after all hosted services have started, and ends before any of them stops. If subscribing fails, the start of the host throws
+    /// that exception, such as a <see cref="SubscribeException"/>.
+    /// </remarks>
+    /// <exception cref="TopicException">The pattern is not valid.</exception>
+    /// <exception cref="ArgumentException">An option is out of range.</exception>
+    public static IServiceCollection AddGossipSubscriber<
+        TMessage,
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+            this IServiceCollection services, string pattern, SubscribeOptions? options = null)
+        where THandler : class, IMessageHandler<TMessage> =>
+        AddSubscriber<THandler>(
+            services, pattern, options, (topics, scopes, token) => topics.SubscribeAsync(pattern, InScope<TMessage, THandler>(scopes), options, token));
+
+    private static IServiceCollection AddSubscriber<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        IServiceCollection services, string pattern, SubscribeOptions? options, ScopedSubscriber subscriber)
+        where THandler : class
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        TopicSyntax.ThrowIfInvalidPattern(pattern);
+        SubscribeOptions.Checked(options);
+        services.TryAddScoped<THandler>();
+        return services.AddSingleton(subscriber).AddHostedService<SubscriberService>();
+    }
+
+    private static Func<TMessage, MessageContext, CancellationToken, ValueTask> InScope<TMessage, THandler>(IServiceScopeFactory scopes)
+        where THandler : class, IMessageHandler<TMessage> => async (message, context, cancellationToken) =>
+    {
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(message, context, cancellationToken).ConfigureAwait(false);
+        }
+    };
+
+    private static Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> InScope<TRequest, TReply, THandler>(IServiceScopeFactory scopes)
+        where THandler : class, IRequestHandler<TRequest, TReply> => async (request, context, cancellationToken) =>
+    {
+        var scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            return await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(request, context, cancellationToken).ConfigureAwait(false);
+        }
+    };
 }

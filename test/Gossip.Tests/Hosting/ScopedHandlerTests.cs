@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Hosting;
 
-/// <summary>Tests message handlers that are registered as services.</summary>
+/// <summary>Tests message handlers and subscribers that are registered as services.</summary>
 public sealed class ScopedHandlerTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -50,6 +50,55 @@ public sealed class ScopedHandlerTests
         using var host = Build(cluster.Options(), static services => services.AddGossipHandler<string[], Unregistered>());
         var error = await Assert.ThrowsAsync<MessageTypeException>(() => host.StartAsync(Token));
         Assert.Contains("String[]", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Subscriber_has_a_scope_for_each_publication_while_the_host_runs()
+    {
+        await using var cluster = new LocalCluster();
+        var uses = new Uses();
+        using var host = Build(cluster.Options(), services => services
+            .AddSingleton(uses)
+            .AddScoped<Resource>()
+            .AddGossipSubscriber<Order, OrderHandler>("orders.*", new SubscribeOptions { QueueGroup = "billing" })
+            .AddGossipSubscriber<Order, OrderHandler>("orders.eu")
+            .AddHostedService<LastPublisher>());
+        await host.StartAsync(Token);
+        var topics = host.Services.GetRequiredService<IGossipTopics>();
+
+        var result = await topics.PublishAsync("orders.eu", new Order(1, "tea"), LastPublisher.Patient, Token);
+
+        Assert.True(result.Succeeded);
+        Assert.Equal([null, "billing"], result.Targets.Select(static target => target.QueueGroup).Order(StringComparer.Ordinal));
+        Assert.Equal((2, 2, 2), (uses.Orders, uses.Made, uses.Disposed));
+        await host.StopAsync(Token);
+        Assert.True(host.Services.GetServices<IHostedService>().OfType<LastPublisher>().Single().Result!.IsEmpty);
+    }
+
+    [Fact]
+    public async Task Failure_to_subscribe_stops_the_start()
+    {
+        using var host = BuildWithoutStartOfNode();
+
+        await Assert.ThrowsAsync<GossipStateException>(() => host.StartAsync(Token));
+        await host.StopAsync(Token);
+
+        static IHost BuildWithoutStartOfNode()
+        {
+            var builder = Host.CreateEmptyApplicationBuilder(null);
+            builder.Services.AddGossipSubscriber<string[], Unregistered>("orders").AddGossipNode();
+            return builder.Build();
+        }
+    }
+
+    [Fact]
+    public void Invalid_subscriber_is_refused_when_it_is_added()
+    {
+        var services = new ServiceCollection();
+
+        Assert.Throws<TopicException>(() => services.AddGossipSubscriber<Order, OrderHandler>("orders..eu"));
+        Assert.Throws<ArgumentException>(() => services.AddGossipSubscriber<Order, OrderHandler>("orders", new SubscribeOptions { QueueGroup = "" }));
+        Assert.Empty(services);
     }
 
     private static IHost Build(GossipOptions like, Action<IServiceCollection> add)
@@ -114,6 +163,19 @@ public sealed class ScopedHandlerTests
             Assert.NotNull(resource);
             return new(new Receipt(request.Number, uses.Orders));
         }
+    }
+
+    /// <summary>Publishes when it stops, which is before the node stops.</summary>
+    private sealed class LastPublisher(IGossipTopics topics) : IHostedService
+    {
+        public static SendOptions Patient { get; } = new() { Timeout = TimeSpan.FromMinutes(1) };
+
+        public PublishResult? Result { get; private set; }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public async Task StopAsync(CancellationToken cancellationToken) =>
+            Result = await topics.PublishAsync("orders.eu", new Order(2, "tea"), Patient, cancellationToken);
     }
 
     private sealed class Unregistered : IMessageHandler<string[]>

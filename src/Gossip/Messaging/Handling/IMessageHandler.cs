@@ -1,6 +1,6 @@
 namespace Gossip;
 
-/// <summary>A message handler that is created by dependency injection. Register it with <c>AddGossipHandler</c>.</summary>
+/// <summary>A message handler that is created by dependency injection. Register it with <c>AddGossipHandler</c> or <c>AddGossipSubscriber</c>.</summary>
 /// <typeparam name="TMessage">The type of the messages.</typeparam>
 public interface IMessageHandler<in TMessage>
 {
