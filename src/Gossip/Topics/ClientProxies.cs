@@ -27,25 +27,16 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, Proxy> _proxies = [];
+    private int _subscriptionCount;
     private bool _isExpiryCheckRunning;
 
-    /// <summary>Handles a client's complete list of subscriptions. Replies with the latest version that all members have confirmed.</summary>
-    public ValueTask<MessagePayload> OnInterestsAsync(MessageContext context) => RenewAsync(context, isFullList: true);
-
     /// <summary>
-    /// Handles the latest changes to a client's subscriptions, or a renewal without changes. Refuses the request if this member has missed earlier
-    /// changes. The client then sends all its subscriptions.
+    /// Handles a page of a client's subscriptions, or a renewal without changes. Replies with this member's position, and with the latest version that
+    /// all members have confirmed. Refuses changes if this member has missed earlier ones. The client then sends its list.
     /// </summary>
-    public ValueTask<MessagePayload> OnChangesAsync(MessageContext context) => RenewAsync(context, isFullList: false);
-
-    private async ValueTask<MessagePayload> RenewAsync(MessageContext context, bool isFullList)
+    public async ValueTask<MessagePayload> OnPageAsync(MessageContext context, bool isChanges)
     {
-        if (!InterestFormat.TryReadChanges(context.Payload.Encoded.Span, out var version, out var changes))
-        {
-            host.Logger.MalformedInterests(context.Sender);
-            throw new AnswerException(Answer.Refused("malformed interests"));
-        }
-
+        var page = InterestFormat.ReadOrRefuse(context, host.Logger) with { IsChanges = isChanges };
         Proxy proxy;
         lock (_gate)
         {
@@ -58,22 +49,21 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
             proxy = FindOrAdd(context.Sender);
             proxy.RenewedAt = host.TimeProvider.GetTicks();
-            if (version > proxy.Version)
+            if (!proxy.Apply(page))
             {
-                ApplyChanges(proxy, isFullList ? ComputeChanges(proxy, changes) : SelectUnapplied(proxy, version, changes));
-                proxy.Version = version;
+                throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
             }
 
-            if (proxy.ConfirmedVersion < proxy.Version && proxy.AnnounceTask.IsCompleted)
+            if (proxy.ConfirmedVersion < proxy.Position.Version && proxy.AnnounceTask.IsCompleted)
             {
-                proxy.AnnounceTask = AnnounceAsync(proxy, proxy.Version, local.Version);
+                proxy.AnnounceTask = AnnounceAsync(proxy, proxy.Position.Version, local.Version);
             }
         }
 
         await proxy.AnnounceTask.WaitAsync(MaxReplyDelay, host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
-            return MessagePayload.FromBytes(InterestFormat.EncodeVersion(proxy.ConfirmedVersion));
+            return InterestFormat.Encode(proxy.ConfirmedVersion, proxy.Position);
         }
     }
 
@@ -91,7 +81,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
                 throw new AnswerException(Answer.Refused($"this member already subscribes for {MaxClients} clients"));
             }
 
-            proxy = new Proxy(sender, client);
+            proxy = new Proxy(this, sender, client);
             _proxies.Add(client, proxy);
         }
 
@@ -100,53 +90,29 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
     private bool IsConnected(NodeInstance client) => host.Clients.Find(client.Id) == client;
 
-    /// <summary>Computes the changes that replace the client's current subscriptions with the given ones.</summary>
-    private static List<InterestChange> ComputeChanges(Proxy proxy, InterestChange[] interests)
+    private void Subscribe(TopicSubscription subscription)
     {
-        var wanted = interests.Select(static change => change.Interest).ToHashSet();
-        return
-        [
-            .. wanted.Select(static interest => new InterestChange(interest, IsWithdrawn: false)),
-            .. proxy.Subscriptions.Keys.Where(interest => !wanted.Contains(interest))
-                .Select(static interest => new InterestChange(interest, IsWithdrawn: true)),
-        ];
-    }
+        if (_subscriptionCount == TopicLimits.MaxClientSubscriptions)
+        {
+            throw new AnswerException(Answer.Refused($"this member already holds {_subscriptionCount} subscriptions for its clients"));
+        }
 
-    /// <summary>Selects the changes that this member has not applied yet, keeping only the last change to each subscription.</summary>
-    private static List<InterestChange> SelectUnapplied(Proxy proxy, ulong version, InterestChange[] changes) =>
-        version - proxy.Version <= (ulong)changes.Length
-            ? [.. changes.TakeLast((int)(version - proxy.Version)).Reverse().DistinctBy(static change => change.Interest)]
-            : throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
-
-    /// <summary>Applies changes to a client's subscriptions, either all of them or none. Additions come first, because only they can fail.</summary>
-    private void ApplyChanges(Proxy proxy, List<InterestChange> changes)
-    {
-        List<TopicSubscription> added = [];
         try
         {
-            foreach (var (interest, _) in changes.Where(change => !change.IsWithdrawn && !proxy.Subscriptions.ContainsKey(change.Interest)))
-            {
-                var subscription = new TopicSubscription(interest, proxy.ConsumerOf(interest), static _ => default);
-                local.Add(subscription);
-                added.Add(subscription);
-            }
+            local.Add(subscription);
+            _subscriptionCount++;
         }
         catch (SubscriptionLimitException e)
         {
-            added.ForEach(subscription => local.Remove(subscription));
             throw new AnswerException(
                 Answer.Refused($"the subscription limit covers the member's own subscriptions and those of all its clients. {e.Message}"));
         }
+    }
 
-        foreach (var (interest, _) in changes.Where(static change => change.IsWithdrawn))
-        {
-            if (proxy.Subscriptions.Remove(interest, out var withdrawn))
-            {
-                local.Remove(withdrawn);
-            }
-        }
-
-        added.ForEach(subscription => proxy.Subscriptions.Add(subscription.Interest, subscription));
+    private void Unsubscribe(TopicSubscription subscription)
+    {
+        local.Remove(subscription);
+        _subscriptionCount--;
     }
 
     private async Task AnnounceAsync(Proxy proxy, ulong version, ulong localVersion)
@@ -181,7 +147,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
                         .Where(pair => !IsConnected(pair.Key) || host.TimeProvider.Since(pair.Value.RenewedAt) > Lease)
                         .ToArray())
                     {
-                        proxy.RemoveSubscriptions(local);
+                        proxy.Clear();
                         _proxies.Remove(client);
                     }
 
@@ -200,12 +166,11 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
         }
     }
 
-    private sealed class Proxy(MessageSender sender, NodeInstance client)
+    private sealed class Proxy(ClientProxies owner, MessageSender sender, NodeInstance client) : InterestCopy
     {
         /// <summary>All subscriptions without a queue group share one consumer, so the client gets each publication once.</summary>
         private readonly ForwardingConsumer _ungroupedConsumer = new(sender, client, group: null);
-
-        public ulong Version { get; set; }
+        private readonly Dictionary<Interest, TopicSubscription> _subscriptions = [];
 
         public ulong ConfirmedVersion { get; set; }
 
@@ -213,17 +178,18 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
         public long RenewedAt { get; set; }
 
-        public Dictionary<Interest, TopicSubscription> Subscriptions { get; } = [];
-
-        public ForwardingConsumer ConsumerOf(in Interest interest) =>
-            interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
-
-        public void RemoveSubscriptions(LocalSubscriptions local)
+        protected override void OnAdding(in Interest interest)
         {
-            foreach (var subscription in Subscriptions.Values)
-            {
-                local.Remove(subscription);
-            }
+            var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
+            var subscription = new TopicSubscription(interest, consumer, static _ => default);
+            owner.Subscribe(subscription);
+            _subscriptions.Add(interest, subscription);
+        }
+
+        protected override void OnRemoved(in Interest interest)
+        {
+            _subscriptions.Remove(interest, out var subscription);
+            owner.Unsubscribe(subscription!);
         }
     }
 }

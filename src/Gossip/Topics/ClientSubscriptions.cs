@@ -17,12 +17,11 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     private static readonly TimeSpan WithdrawTimeout = TimeSpan.FromSeconds(1);
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2) };
 
-    private readonly Lock _gate = new();
+    private readonly VersionWaiters _waiters = new(host.TimeProvider, stopped);
     private readonly HashSet<NodeId> _failedProxies = [];
     private TaskCompletionSource _changed = CreateSignal();
-    private NodeInstance _proxy;
+    private InterestRecipient? _proxy;
     private ulong _confirmedVersion;
-    private ulong? _sentVersion; // the version that the proxy already has; only later changes need to be sent
     private bool _isRunning;
     private bool _isWithdrawing;
     private int _failedRounds;
@@ -33,42 +32,8 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     /// </returns>
     /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
-    public async Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        using var timeoutCts = new CancellationTokenSource(timeout, host.TimeProvider);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token, cancellationToken, stopped);
-        EnsureRunning();
-        while (true)
-        {
-            Task changed;
-            lock (_gate)
-            {
-                if (_confirmedVersion >= version)
-                {
-                    return [];
-                }
-
-                if (timeoutCts.IsCancellationRequested)
-                {
-                    return [_proxy];
-                }
-
-                changed = _changed.Task;
-            }
-
-            try
-            {
-                await changed.WaitAsync(linkedCts.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                if (stopped.IsCancellationRequested)
-                {
-                    throw new GossipStoppedException();
-                }
-            }
-        }
-    }
+    public async Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken) =>
+        await _waiters.WaitAsync(version, timeout, EnsureRunning, cancellationToken).ConfigureAwait(false) ? [] : [Proxy];
 
     /// <summary>
     /// Withdraws all subscriptions before a shutdown, and waits briefly for all members to confirm the withdrawal. Publications can arrive until the task
@@ -76,9 +41,9 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     /// </summary>
     public async Task WithdrawAllAsync(CancellationToken deadline)
     {
-        lock (_gate)
+        lock (Gate)
         {
-            if (!_isRunning || !IsPresent(_proxy))
+            if (!_isRunning || !IsPresent(Proxy))
             {
                 return;
             }
@@ -96,35 +61,36 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     /// Whether a member is the current proxy. The client accepts publications only from that member, because a previous proxy may still be forwarding them,
     /// too.
     /// </summary>
-    public bool IsProxy(NodeInstance member)
-    {
-        lock (_gate)
-        {
-            return member == _proxy;
-        }
-    }
+    public bool IsProxy(NodeInstance member) => member == Proxy;
 
     /// <summary>Handles a change of the cluster view. If the proxy has left or died, another one is chosen.</summary>
-    public void OnViewChanged()
+    public void Refresh()
     {
-        lock (_gate)
+        lock (Gate)
         {
-            if (_isRunning && !IsPresent(_proxy))
+            if (_isRunning && !IsPresent(Proxy))
             {
                 SignalChange();
             }
         }
     }
 
+    private Lock Gate => _waiters.Gate;
+
+    private NodeInstance Proxy => Volatile.Read(ref _proxy)?.Node ?? default;
+
     /// <summary>The version to announce. At shutdown it is raised by one, so that the withdrawal replaces all earlier versions.</summary>
     private ulong Version => local.Version + (_isWithdrawing ? 1UL : 0UL);
+
+    private TimeSpan RetryPause => RetrySchedule.AfterFailure(1 + Volatile.Read(ref _failedRounds));
 
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private void EnsureRunning()
     {
-        lock (_gate)
+        lock (Gate)
         {
+            _waiters.Release(_confirmedVersion);
             SignalChange();
             if (_isRunning)
             {
@@ -149,11 +115,9 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         {
             while (TryBeginIteration(out var proxy, out var changed))
             {
-                var pause = proxy is { } member && await SendAsync(member).ConfigureAwait(false)
-                    ? RenewPeriod
-                    : RetrySchedule.AfterFailure(1 + Volatile.Read(ref _failedRounds));
-                var delay = Task.Delay(pause, host.TimeProvider, stopped);
-                await (await Task.WhenAny(changed, delay).ConfigureAwait(false)).ConfigureAwait(false);
+                var pause = proxy is null ? RetryPause : await SendAsync(proxy).ConfigureAwait(false);
+                await changed.WaitAsync(pause, host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                stopped.ThrowIfCancellationRequested();
             }
         }
         catch (OperationCanceledException)
@@ -163,7 +127,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         catch (Exception e)
         {
             host.Logger.FollowingFailed(e);
-            lock (_gate)
+            lock (Gate)
             {
                 _isRunning = false; // the next announcement restarts the loop
             }
@@ -171,9 +135,9 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     }
 
     /// <summary>Chooses a new proxy if the current one has failed, left or died. Returns false when there is nothing to renew or withdraw.</summary>
-    private bool TryBeginIteration(out NodeInstance? proxy, out Task changed)
+    private bool TryBeginIteration(out InterestRecipient? proxy, out Task changed)
     {
-        lock (_gate)
+        lock (Gate)
         {
             changed = _changed.Task;
             proxy = null;
@@ -183,18 +147,18 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
                 return false;
             }
 
-            if (_failedProxies.Contains(_proxy.Id) || !IsPresent(_proxy))
+            if (_failedProxies.Contains(Proxy.Id) || !IsPresent(Proxy))
             {
-                (_confirmedVersion, _sentVersion) = (0, null);
-                _proxy = ChooseProxy();
+                _confirmedVersion = 0;
+                Volatile.Write(ref _proxy, ChooseProxy());
             }
 
-            proxy = _proxy == default ? null : _proxy;
+            proxy = _proxy;
             return true;
         }
     }
 
-    private NodeInstance ChooseProxy()
+    private InterestRecipient? ChooseProxy()
     {
         var candidates = host.View.Members
             .Where(member => member is { IsLocal: false, State: MemberState.Alive } && !_failedProxies.Contains(member.Id))
@@ -203,49 +167,48 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         {
             _failedRounds += _failedProxies.Count > 0 ? 1 : 0;
             _failedProxies.Clear(); // every member has failed, so the next round tries all of them again
-            return default;
+            return null;
         }
 
-        return candidates[(uint)host.Self.Id.GetHashCode() % (uint)candidates.Length].Instance; // spreads clients over the members
+        var chosen = candidates[(uint)host.Self.Id.GetHashCode() % (uint)candidates.Length]; // spreads clients over the members
+        return InterestRecipient.Of(host.View, chosen.Instance);
     }
 
-    /// <summary>Sends the subscriptions to the proxy. Returns true if the proxy reports that all members have confirmed them.</summary>
-    private async Task<bool> SendAsync(NodeInstance proxy)
+    /// <summary>Sends the next page to the proxy, which also renews the subscriptions. Returns the time until the next request.</summary>
+    private async Task<TimeSpan> SendAsync(InterestRecipient proxy)
     {
         var version = Version;
-        var changes = _sentVersion is { } sent && !_isWithdrawing && InterestAnnouncer.SupportsIncrementalChanges(host.View, proxy)
-            ? local.EncodeChangesSince(sent)
-            : null;
-        var payload = MessagePayload.FromBytes(changes ?? (_isWithdrawing ? InterestFormat.EncodeVersion(version) : local.Encoded));
-        var type = changes is null ? TopicMessage.ClientInterests : TopicMessage.ClientInterestChanges;
-        var (target, answer) = await sender.RequestAsync(proxy.Id, type, payload, Options, stopped).ConfigureAwait(false);
-        lock (_gate)
+        var page = _isWithdrawing ? new InterestPage(version, []) : local.NextPage(proxy, host.Logger);
+        var type = page.IsChanges ? TopicMessage.ClientInterestChanges : TopicMessage.ClientInterests;
+        var (target, answer) = await sender.RequestAsync(proxy.Node.Id, type, InterestFormat.Encode(page), Options, stopped).ConfigureAwait(false);
+        if (answer.Outcome == SendOutcome.Refused)
         {
-            if (changes is not null && answer.Outcome == SendOutcome.Refused)
+            local.ForgetList(); // it may hold the subscription that exceeds the proxy's limit
+        }
+
+        lock (Gate)
+        {
+            if (page.IsChanges && answer.Outcome == SendOutcome.Refused)
             {
-                _sentVersion = null; // the proxy lacks earlier changes, so the next request carries all subscriptions
-                return false;
+                proxy.OnChangesRefused(); // the proxy may lack earlier changes
+                return RetryPause;
             }
 
-            if (target != proxy || answer.Outcome != SendOutcome.Handled || !InterestFormat.TryRead(answer.Reply.Encoded.Span, out var confirmed, out _))
+            if (target != proxy.Node || InterestFormat.Read(answer) is not { } reply)
             {
-                _failedProxies.Add(proxy.Id);
-                LastRefusal = answer is { Outcome: SendOutcome.Refused, Error: { } reason } ? $"{proxy} refused: {reason}" : LastRefusal;
-                host.Logger.ProxyLost(proxy, answer.Outcome, answer.Error);
-                return false;
+                _failedProxies.Add(proxy.Node.Id);
+                LastRefusal = answer is { Outcome: SendOutcome.Refused, Error: { } reason } ? $"{proxy.Node} refused: {reason}" : LastRefusal;
+                host.Logger.ProxyLost(proxy.Node, answer.Outcome, answer.Error);
+                return RetryPause;
             }
 
-            _sentVersion = version;
+            var hasAdvanced = proxy.OnReply(page, reply.Position, page.Version);
             LastRefusal = null;
             _failedProxies.Clear();
             _failedRounds = 0;
-            if (confirmed > _confirmedVersion)
-            {
-                _confirmedVersion = confirmed;
-                SignalChange();
-            }
-
-            return confirmed >= version;
+            _confirmedVersion = Math.Max(_confirmedVersion, reply.Version);
+            _waiters.Release(_confirmedVersion);
+            return reply.Version >= version ? RenewPeriod : hasAdvanced && proxy.Position.Version < version ? TimeSpan.Zero : RetryPause;
         }
     }
 

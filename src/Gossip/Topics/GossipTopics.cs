@@ -11,8 +11,7 @@ namespace Gossip;
 public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
 {
     /// <summary>
-    /// The maximum number of distinct subscriptions on one node: 1024. Subscriptions with the same pattern and queue group count as one. Their total
-    /// encoded size is also limited, to 64 KiB.
+    /// The maximum number of distinct subscriptions on one node: 131 072. Subscriptions with the same pattern and queue group count as one.
     /// </summary>
     public const int MaxSubscriptions = TopicLimits.MaxSubscriptions;
 
@@ -24,6 +23,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
     private readonly InterestTracker _tracker;
     private readonly InterestAnnouncer _announcer;
     private readonly ClientSubscriptions _clientSubscriptions;
+    private readonly ViewFollower _viewFollower;
     private readonly LocalPublications _localPublications;
     private readonly TopicPublisher _publisher;
     private readonly CancellationToken _stopped;
@@ -34,16 +34,17 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
         _tracker = new InterestTracker(_host, messages.Sender, _stopped);
         _announcer = new InterestAnnouncer(_host, messages.Sender, _local, _stopped);
         _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _stopped);
+        _viewFollower = new ViewFollower(_host, Refresh, _stopped);
         var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
         var delivery = new TopicDelivery(_host, _local, _types, messages.Pipeline, messages.Counters, Counters, sender =>
             _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
         _localPublications = new LocalPublications(_host, delivery, _options, _stopped);
         _publisher = new TopicPublisher(_host, messages.Sender, _local, _localPublications, _tracker, _types, Counters);
-        messages.Handlers.Add(TopicMessage.Interests, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnInterests(context)));
-        messages.Handlers.Add(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => ValueTask.FromResult(_tracker.OnChanges(context)));
-        messages.Handlers.Add(TopicMessage.GetInterests, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(_local.Encoded)));
-        messages.Handlers.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnInterestsAsync(context));
-        messages.Handlers.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnChangesAsync(context));
+        messages.Handlers.Add(TopicMessage.Interests, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: false)));
+        messages.Handlers.Add(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: true)));
+        messages.Handlers.Add(TopicMessage.GetInterests, MessageVerb.Request, (context, _) => new(_announcer.OnRequest(context)));
+        messages.Handlers.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: false));
+        messages.Handlers.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: true));
         messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, delivery.OnMessageAsync);
         messages.AddGuest(this);
         Counters.Register(host.Meter, this, messages.Counters.Instruments!);
@@ -59,6 +60,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
 
     /// <summary>The number of members whose subscriptions this node knows.</summary>
     internal int KnownMemberCount => _tracker.Count;
+
+    /// <inheritdoc cref="InterestTracker.VersionOf"/>
+    internal ulong KnownVersionOf(NodeInstance member) => _tracker.VersionOf(member);
 
     /// <inheritdoc/>
     public async Task<IAsyncDisposable> SubscribeAsync(
@@ -137,12 +141,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
             : PublishUnmeasuredAsync(topic, type, payload, options, cancellationToken);
     }
 
-    void INodeService.OnViewChanged(ClusterView view)
-    {
-        _tracker.OnViewChanged();
-        _announcer.OnViewChanged();
-        _clientSubscriptions.OnViewChanged();
-    }
+    void INodeService.OnViewChanged(ClusterView view) => _viewFollower.OnViewChanged();
 
     void IMessagingGuest.Exclude(HandlerSlot slot) => _localPublications.Exclude(slot);
 
@@ -243,6 +242,13 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
             _ = GossipVersionBestEffortAsync();
             throw;
         }
+    }
+
+    private void Refresh()
+    {
+        _announcer.Refresh();
+        _clientSubscriptions.Refresh();
+        _tracker.Refresh();
     }
 
     private Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken) =>

@@ -1,4 +1,5 @@
 using Gossip.Messaging;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Topics;
 
@@ -38,18 +39,6 @@ internal sealed class LocalSubscriptions
         }
     }
 
-    /// <summary>The subscriptions in the wire format that is sent to other members.</summary>
-    public ReadOnlyMemory<byte> Encoded
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _interests.Encoded;
-            }
-        }
-    }
-
     /// <summary>The pattern of each subscription that has an inbox, and the number of publications waiting in that inbox.</summary>
     public IReadOnlyList<(string Pattern, int Waiting)> Inboxes
     {
@@ -63,12 +52,32 @@ internal sealed class LocalSubscriptions
         }
     }
 
-    /// <inheritdoc cref="InterestSet.EncodeChangesSince"/>
-    public ReadOnlyMemory<byte>? EncodeChangesSince(ulong version)
+    /// <inheritdoc cref="InterestSet.NextPage"/>
+    public InterestPage NextPage(InterestRecipient recipient, ILogger logger)
+    {
+        InterestPage page;
+        bool isFirstCover;
+        lock (_gate)
+        {
+            var wasCovered = _interests.IsCovered;
+            page = _interests.NextPage(recipient);
+            isFirstCover = _interests.IsCovered && !wasCovered;
+        }
+
+        if (isFirstCover)
+        {
+            logger.SubscriptionsWidened(recipient.Node, TopicLimits.MaxPageEntries, TopicLimits.MaxPageBytes);
+        }
+
+        return page;
+    }
+
+    /// <inheritdoc cref="InterestSet.ForgetList"/>
+    public void ForgetList()
     {
         lock (_gate)
         {
-            return _interests.EncodeChangesSince(version);
+            _interests.ForgetList();
         }
     }
 

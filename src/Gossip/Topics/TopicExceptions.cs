@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Gossip;
 
 /// <summary>
-/// Thrown when a new subscription would exceed the node's limit on the number or total size of subscriptions. The subscription is not added.
+/// Thrown when a new subscription would exceed the node's limit, <see cref="GossipTopics.MaxSubscriptions"/>. The subscription is not added.
 /// </summary>
 public sealed class SubscriptionLimitException : GossipException
 {

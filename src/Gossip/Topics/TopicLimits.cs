@@ -15,10 +15,16 @@ internal static class TopicLimits
     public const int MaxGroupBytes = 64;
 
     /// <summary>The maximum number of distinct subscriptions on one node.</summary>
-    public const int MaxSubscriptions = 1024;
+    public const int MaxSubscriptions = 128 << 10;
 
-    /// <summary>The largest size of all subscriptions of one node, in bytes on the wire.</summary>
-    public const int MaxSetBytes = 64 << 10;
+    /// <summary>The maximum number of subscriptions that a member holds for all its clients. Here, equal ones of two clients count as two.</summary>
+    public const int MaxClientSubscriptions = 1 << 20;
+
+    /// <summary>The most subscriptions or changes in one message. Nodes without pages accept no more than this for a whole node.</summary>
+    public const int MaxPageEntries = 1024;
+
+    /// <summary>The largest size of the entries of one message, in bytes on the wire. Nodes without pages accept no more for a whole node.</summary>
+    public const int MaxPageBytes = 64 << 10;
 
     /// <summary>The default capacity of an inbox.</summary>
     public const int DefaultInboxCapacity = 256;

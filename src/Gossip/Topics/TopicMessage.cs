@@ -6,18 +6,18 @@ namespace Gossip.Topics;
 internal static class TopicMessage
 {
     /// <summary>
-    /// A request that carries all of the sender's subscriptions. The reply is the version of these subscriptions that the receiver has afterwards.
+    /// A request that carries a page of the list of the sender's subscriptions. The reply says how much of them the receiver has afterwards.
     /// </summary>
     public const int Interests = 16;
 
-    /// <summary>A request that asks the receiver for its subscriptions.</summary>
+    /// <summary>A request that asks the receiver for the next page of its subscriptions.</summary>
     public const int GetInterests = 17;
 
     /// <summary>A message that carries a publication.</summary>
     public const int Publication = MessageTypeNumber.Publication;
 
     /// <summary>
-    /// A request that carries all of a client's subscriptions. The reply is the latest version of these subscriptions that all members have
+    /// A request that carries a page of the list of a client's subscriptions. The reply also has the latest version that all members have
     /// confirmed.
     /// </summary>
     public const int ClientInterests = 19;

@@ -7,10 +7,14 @@ namespace Gossip.Topics;
 internal sealed class TopicTrie<T>
     where T : notnull
 {
+    /// <summary>The most values of one pattern that are kept in a list. A set takes more memory, but removes a value without a search.</summary>
+    private const int MaxListed = 32;
+
     private readonly Level _root = new();
 
     public bool IsEmpty => _root.IsEmpty;
 
+    /// <summary>Adds a value that the pattern does not have yet.</summary>
     public void Add(string pattern, T value)
     {
         var node = _root;
@@ -18,14 +22,14 @@ internal sealed class TopicTrie<T>
         {
             if (level == TopicSyntax.MultiLevelWildcard)
             {
-                (node.MultiLevelValues ??= []).Add(value);
+                Add(ref node.MultiLevelValues, value);
                 return;
             }
 
             node = node.GetOrAddChild(level);
         }
 
-        (node.ExactValues ??= []).Add(value);
+        Add(ref node.ExactValues, value);
     }
 
     /// <summary>Removes a value from a pattern, and prunes the trie nodes that become empty. Returns false if the value was not found.</summary>
@@ -33,6 +37,17 @@ internal sealed class TopicTrie<T>
 
     /// <summary>Appends the values of all patterns that match a topic.</summary>
     public void Match(ReadOnlySpan<char> topic, List<T> found) => Match(_root, topic, found);
+
+    private static void Add(ref ICollection<T>? values, T value)
+    {
+        values = values switch
+        {
+            null => new List<T>(capacity: 1),
+            List<T> { Count: MaxListed } => new HashSet<T>(values),
+            _ => values,
+        };
+        values.Add(value);
+    }
 
     private static bool Remove(Level node, ReadOnlySpan<string> levels, T value)
     {
@@ -59,7 +74,7 @@ internal sealed class TopicTrie<T>
         return true;
     }
 
-    private static bool Remove(ref List<T>? values, T value)
+    private static bool Remove(ref ICollection<T>? values, T value)
     {
         if (values?.Remove(value) != true)
         {
@@ -106,20 +121,23 @@ internal sealed class TopicTrie<T>
 
     private sealed class Level
     {
+        // Most levels have at most one child, and a dictionary would triple their memory.
+        private (string Name, Level Level)? _firstChild;
         private Dictionary<string, Level>? _children;
 
         /// <summary>The values of patterns that end here.</summary>
-        public List<T>? ExactValues;
+        public ICollection<T>? ExactValues;
 
         /// <summary>The values of patterns that continue from here with <c>&gt;</c>, the wildcard for all remaining levels.</summary>
-        public List<T>? MultiLevelValues;
+        public ICollection<T>? MultiLevelValues;
 
         public Level? WildcardChild { get; private set; }
 
-        public bool IsEmpty => ExactValues is null && MultiLevelValues is null && WildcardChild is null && _children is null;
+        public bool IsEmpty => ExactValues is null && MultiLevelValues is null && WildcardChild is null && _firstChild is null && _children is null;
 
         public Level? Find(ReadOnlySpan<char> level) =>
             level is TopicSyntax.SingleLevelWildcard ? WildcardChild
+            : _firstChild is { } first && level.SequenceEqual(first.Name) ? first.Level
             : _children is not null && _children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var next) ? next
             : null;
 
@@ -130,11 +148,19 @@ internal sealed class TopicTrie<T>
                 return WildcardChild ??= new Level();
             }
 
-            _children ??= new Dictionary<string, Level>(StringComparer.Ordinal);
-            if (!_children.TryGetValue(level, out var next))
+            if (Find(level) is { } known)
             {
-                next = new Level();
-                _children.Add(level, next);
+                return known;
+            }
+
+            var next = new Level();
+            if (_firstChild is null)
+            {
+                _firstChild = (level, next);
+            }
+            else
+            {
+                (_children ??= new Dictionary<string, Level>(StringComparer.Ordinal)).Add(level, next);
             }
 
             return next;
@@ -145,6 +171,10 @@ internal sealed class TopicTrie<T>
             if (level == TopicSyntax.SingleLevelWildcard)
             {
                 WildcardChild = null;
+            }
+            else if (level == _firstChild?.Name)
+            {
+                _firstChild = null;
             }
             else if (_children!.Remove(level) && _children.Count == 0)
             {

@@ -41,6 +41,7 @@ public sealed class MixedClusterTests
             await TalkAsync(first, ours, heard);
             await VoteAsync([first, second], ours);
             await LockAsync(first, ours);
+            await SubscribeToManyAsync(source, cluster, key, first, ours[1]);
         }
     }
 
@@ -60,6 +61,19 @@ public sealed class MixedClusterTests
         }
 
         Assert.Equal(["client.first", "client.second.a", "client.third.a"], heard);
+    }
+
+    /// <summary>More subscriptions than a released node accepts. One such node is sent the wider patterns, and a later one fetches them.</summary>
+    private static async Task SubscribeToManyAsync(ReleasedSource source, LocalCluster cluster, string key, ReleasedNode present, GossipNode subscriber)
+    {
+        ConcurrentQueue<string> heard = [];
+        var patient = new SubscribeOptions { Timeout = TimeSpan.FromMinutes(1) };
+        await Task.WhenAll(Enumerable.Range(0, 3000).Select(i => subscriber.Topics.SubscribeAsync<Note>($"many.{i}", (note, _, _) => Hear(heard, note), patient, Token)));
+        Assert.Equal("True", await present.DoAsync("publish many.2999 present"));
+        Assert.Equal(["present"], heard);
+
+        await using var late = await ReleasedNode.StartAsync(source.Assembly, cluster.Name, key, LocalCluster.Address(subscriber));
+        await Awaiting.UntilAsync(async () => await late.DoAsync("publish many.1500 late") == "True" && heard.Contains("late"));
     }
 
     private static async Task MeetAsync(ReleasedNode[] released, GossipNode[] ours)

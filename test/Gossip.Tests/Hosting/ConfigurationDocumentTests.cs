@@ -66,7 +66,7 @@ public sealed partial class ConfigurationDocumentTests
             transport.MaxConnections,
             transport.SendQueueBytes,
             TopicLimits.MaxSubscriptions,
-            TopicLimits.MaxSetBytes,
+            TopicLimits.MaxClientSubscriptions,
             TopicLimits.MaxTopicBytes,
             TopicLimits.MaxLevels,
             TopicLimits.MaxGroupBytes,

@@ -70,7 +70,7 @@ public class WireDocumentTests
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", DirectoryStore.Encode([random.Record()])),
             ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
-            ("Interests", InterestFormat.EncodeChanges(1, [new InterestChange(new Interest("a", "g"), IsWithdrawn: true)]).ToArray()),
+            ("Interests", InterestFormat.Encode(new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) }).Encoded.ToArray()),
             ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1) }.Encode().ToArray()),
             ("Answer", WireEncoding.Encode(reply, static (ref WireWriter writer, MessagePayload payload) =>
                 AnswerFields.Write(ref writer, MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1)).ToArray()),

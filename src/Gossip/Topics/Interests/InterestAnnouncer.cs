@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
 
 namespace Gossip.Topics;
 
 /// <summary>
-/// Announces this node's subscriptions to the other members. It sends the subscriptions directly to each alive member until that member confirms them. A
+/// Announces this node's subscriptions to the other members. It sends pages directly to each alive member until that member has confirmed them all. A
 /// member that is not reached this way learns the version number by gossip, and then fetches the subscriptions (<see cref="InterestTracker"/>).
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release. Late calls may still use it.")]
@@ -15,15 +14,14 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
 {
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(1) };
 
-    private readonly Lock _gate = new();
-    private readonly Dictionary<NodeInstance, ulong> _confirmedVersions = [];
-    private readonly HashSet<NodeInstance> _sending = [];
+    private readonly VersionWaiters _waiters = new(host.TimeProvider, stopped);
+    private readonly Dictionary<NodeInstance, InterestRecipient> _recipients = [];
+    private readonly HashSet<InterestRecipient> _sending = [];
     private readonly SemaphoreSlim _gossipLock = new(1, 1);
-    private TaskCompletionSource _progress = CreateSignal();
     private NodeInstance _self;
     private ulong _gossipedVersion;
-    private ulong _awaitedVersion;
-    private int _waiterCount;
+
+    private Lock Gate => _waiters.Gate;
 
     /// <summary>Waits until all other alive members have confirmed the given version of the subscriptions, or a later one.</summary>
     /// <returns>The members that did not confirm in time.</returns>
@@ -31,43 +29,14 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     public async Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var timeoutCts = new CancellationTokenSource(timeout, host.TimeProvider);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token, cancellationToken, stopped);
-        lock (_gate)
+        if (await _waiters.WaitAsync(version, timeout, Refresh, cancellationToken).ConfigureAwait(false))
         {
-            _waiterCount++;
-            _awaitedVersion = Math.Max(_awaitedVersion, version);
+            return [];
         }
 
-        try
+        lock (Gate)
         {
-            while (true)
-            {
-                var (missing, progress) = FindMissing(version);
-                if (missing.IsEmpty || timeoutCts.IsCancellationRequested)
-                {
-                    return missing;
-                }
-
-                try
-                {
-                    await progress.WaitAsync(linkedCts.Token).ConfigureAwait(false);
-                }
-                catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-                {
-                    if (stopped.IsCancellationRequested)
-                    {
-                        throw new GossipStoppedException();
-                    }
-                }
-            }
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                _waiterCount--;
-            }
+            return [.. GetRecipients().Where(recipient => recipient.Position.Version < version).Select(static recipient => recipient.Node)];
         }
     }
 
@@ -76,6 +45,11 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
     /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
     public async Task GossipVersionAsync(CancellationToken cancellationToken)
     {
+        if (local.Version <= Volatile.Read(ref _gossipedVersion))
+        {
+            return;
+        }
+
         await _gossipLock.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -83,7 +57,7 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
             if (version > _gossipedVersion)
             {
                 await host.AnnounceAsync(InterestTracker.FactKey, version, cancellationToken).ConfigureAwait(false);
-                _gossipedVersion = version;
+                Volatile.Write(ref _gossipedVersion, version);
             }
         }
         finally
@@ -92,101 +66,92 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
         }
     }
 
-    /// <summary>Handles a change of the cluster view. Waiting announcements check again which members still have to confirm.</summary>
-    public void OnViewChanged()
+    /// <summary>Answers a request for this node's subscriptions with the page that the requester needs next.</summary>
+    public MessagePayload OnRequest(MessageContext context) => InterestFormat.Encode(
+        local.NextPage(InterestRecipient.Asking(context.Sender, InterestFormat.ReadOrRefuse(context, host.Logger).Position), host.Logger));
+
+    /// <summary>Completes the announcements that all alive members have confirmed, and starts sending to the members that are behind.</summary>
+    public void Refresh()
     {
-        lock (_gate)
+        List<InterestRecipient> behind = [];
+        lock (Gate)
         {
-            if (_waiterCount > 0)
+            var (awaited, confirmed) = (_waiters.Awaited, ulong.MaxValue);
+            if (awaited == 0)
             {
-                Progress();
-            }
-        }
-    }
-
-    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private void Progress()
-    {
-        _progress.TrySetResult();
-        _progress = CreateSignal();
-    }
-
-    /// <summary>
-    /// Gets the members that have not confirmed a version, and starts sending to them. Also returns a task that completes when the set of those members may
-    /// have changed.
-    /// </summary>
-    private (ImmutableArray<NodeInstance> Missing, Task Progress) FindMissing(ulong version)
-    {
-        var missing = ImmutableArray.CreateBuilder<NodeInstance>();
-        List<NodeInstance> newTargets = [];
-        Task progress;
-        lock (_gate)
-        {
-            var view = host.View;
-            if (view.Local.Instance != _self)
-            {
-                // This node has a new generation, and the confirmations were for the previous one.
-                _self = view.Local.Instance;
-                _confirmedVersions.Clear();
+                return;
             }
 
-            foreach (var gone in _confirmedVersions.Keys.Where(instance => !IsAlive(view, instance)).ToArray())
+            foreach (var recipient in GetRecipients())
             {
-                _confirmedVersions.Remove(gone);
-            }
-
-            foreach (var member in view.Members)
-            {
-                if (member is { IsLocal: false, State: MemberState.Alive } && _confirmedVersions.GetValueOrDefault(member.Instance) < version)
+                confirmed = Math.Min(confirmed, recipient.Position.Version);
+                if (recipient.Position.Version < awaited && _sending.Add(recipient))
                 {
-                    missing.Add(member.Instance);
-                    if (_sending.Add(member.Instance))
-                    {
-                        newTargets.Add(member.Instance);
-                    }
+                    behind.Add(recipient);
                 }
             }
 
-            progress = _progress.Task;
+            _waiters.Release(confirmed);
         }
 
-        foreach (var instance in newTargets)
+        foreach (var recipient in behind)
         {
-            _ = SendAsync(instance);
+            _ = SendAsync(recipient);
         }
-
-        return (missing.DrainToImmutable(), progress);
     }
 
-    private async Task SendAsync(NodeInstance instance)
+    /// <summary>Gets one recipient for each other alive member.</summary>
+    private Dictionary<NodeInstance, InterestRecipient>.ValueCollection GetRecipients()
+    {
+        var view = host.View;
+        if (view.Local.Instance != _self)
+        {
+            // This node has a new generation, and the confirmations were for the previous one.
+            _self = view.Local.Instance;
+            _recipients.Clear();
+        }
+
+        foreach (var instance in _recipients.Keys)
+        {
+            if (!IsAlive(view, instance))
+            {
+                _recipients.Remove(instance);
+            }
+        }
+
+        foreach (var member in view.Members)
+        {
+            if (member is { IsLocal: false, State: MemberState.Alive } && !_recipients.ContainsKey(member.Instance))
+            {
+                _recipients.Add(member.Instance, InterestRecipient.Of(view, member.Instance));
+            }
+        }
+
+        return _recipients.Values;
+    }
+
+    private async Task SendAsync(InterestRecipient recipient)
     {
         try
         {
-            ulong? reportedVersion = null; // the version in the member's last reply; it decreases if the member has forgotten this node
-            var useIncremental = SupportsIncrementalChanges(host.View, instance);
-            for (var attempt = 1; !TryFinishSending(instance, out var confirmed); attempt++)
+            for (var attempt = 1; !TryFinishSending(recipient); attempt++)
             {
                 if (attempt > 1)
                 {
                     await Task.Delay(RetrySchedule.AfterFailure(attempt - 1), host.TimeProvider, stopped).ConfigureAwait(false);
                 }
 
-                var self = host.View.Local.Instance;
-                var changes = useIncremental ? local.EncodeChangesSince(reportedVersion ?? confirmed) : null;
-                var type = changes is null ? TopicMessage.Interests : TopicMessage.InterestChanges;
-                var payload = MessagePayload.FromBytes(changes ?? local.Encoded);
-                var (target, answer) = await sender.RequestAsync(instance.Id, type, payload, Options, stopped).ConfigureAwait(false);
-                if (target == instance && answer.Outcome == SendOutcome.Handled && InterestFormat.TryRead(answer.Reply.Encoded.Span, out var version, out _))
+                var page = local.NextPage(recipient, host.Logger);
+                var type = page.IsChanges ? TopicMessage.InterestChanges : TopicMessage.Interests;
+                var (target, answer) = await sender.RequestAsync(recipient.Node.Id, type, InterestFormat.Encode(page), Options, stopped).ConfigureAwait(false);
+                if (target == recipient.Node && InterestFormat.Read(answer) is { } reply)
                 {
-                    // If the member's version did not advance, it ignored the changes, so send the full list next. A member can ignore valid changes,
-                    // because its check of the subscription limits counts the additions without subtracting the removals.
-                    useIncremental = SupportsIncrementalChanges(host.View, instance) && (changes is null || version > (reportedVersion ?? confirmed));
-                    reportedVersion = version;
-                    if (RecordConfirmation(instance, self, version))
+                    lock (Gate)
                     {
-                        attempt = 0; // resets the backoff, so that later changes are sent at once
+                        attempt = recipient.OnReply(page, reply.Position, reply.Version) ? 0 : attempt; // 0 sends the next page at once
                     }
+
+                    Refresh();
                 }
             }
         }
@@ -197,52 +162,27 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
         catch (Exception e)
         {
             host.Logger.FollowingFailed(e);
-            lock (_gate)
+            lock (Gate)
             {
-                _sending.Remove(instance);
+                _sending.Remove(recipient);
             }
         }
     }
 
     /// <summary>
-    /// Whether a node accepts incremental changes to subscriptions. Nodes that run version 0.1 of the library accept only the complete list.
+    /// Ends sending to a member and returns true if it has confirmed every awaited version, or is no recipient any more. The next
+    /// <see cref="Refresh"/> restarts sending.
     /// </summary>
-    public static bool SupportsIncrementalChanges(ClusterView view, NodeInstance instance) =>
-        view.Find(instance.Id)?.Features.Contains(FeatureNames.InterestChanges, StringComparer.Ordinal) == true;
-
-    /// <summary>
-    /// Records the version that a member has confirmed. Returns false if the confirmation is not new, or is for an earlier generation of this node.
-    /// </summary>
-    private bool RecordConfirmation(NodeInstance member, NodeInstance self, ulong version)
+    private bool TryFinishSending(InterestRecipient recipient)
     {
-        lock (_gate)
+        lock (Gate)
         {
-            if (self != _self || version <= _confirmedVersions.GetValueOrDefault(member))
+            if (recipient.Position.Version < _waiters.Awaited && _recipients.GetValueOrDefault(recipient.Node) == recipient)
             {
                 return false;
             }
 
-            _confirmedVersions[member] = version;
-            Progress();
-            return true;
-        }
-    }
-
-    /// <summary>
-    /// Ends sending to a member and returns true if no caller is waiting, the member is not alive, or it has confirmed every awaited version. The next
-    /// <see cref="AnnounceAsync"/> restarts sending.
-    /// </summary>
-    private bool TryFinishSending(NodeInstance instance, out ulong confirmed)
-    {
-        lock (_gate)
-        {
-            confirmed = _confirmedVersions.GetValueOrDefault(instance);
-            if (_waiterCount > 0 && IsAlive(host.View, instance) && confirmed < _awaitedVersion)
-            {
-                return false;
-            }
-
-            _sending.Remove(instance);
+            _sending.Remove(recipient);
             return true;
         }
     }

@@ -1,91 +1,51 @@
 using System.Text;
+using Gossip.Messaging;
 using Gossip.Wire;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Topics;
 
-/// <summary>
-/// The wire format of three payloads: a node's subscriptions (interests), incremental changes to them, and the confirmation of a version.
-/// </summary>
+/// <summary>The wire format of an <see cref="InterestPage"/>. Nodes without pages know only its version and its entries.</summary>
 internal static class InterestFormat
 {
     private const int VersionField = 1;
     private const int InterestField = 2;
+    private const int IsChangesField = 3;
+    private const int OffsetField = 4;
+    private const int HasMoreField = 5;
+    private const int PositionField = 6;
     private const int PatternField = 1;
     private const int GroupField = 2;
     private const int WithdrawnField = 3;
+    private const int ListVersionField = 2;
+    private const int ListOffsetField = 3;
 
-    /// <summary>The maximum payload size in bytes. It leaves room for the version number, and for fields that later releases may add.</summary>
-    private const int MaxSize = TopicLimits.MaxSetBytes + 1024;
+    /// <summary>The wire overhead of an entry in bytes: the field key and length of the entry itself, of its pattern and of its queue group.</summary>
+    private const int EntryOverhead = 12;
 
-    public static ReadOnlyMemory<byte> Encode(ulong version, IEnumerable<Interest> interests) =>
-        EncodeChanges(version, interests.Select(static interest => new InterestChange(interest, IsWithdrawn: false)));
+    /// <summary>The maximum payload size in bytes. It leaves room for the other fields, and for those that later releases may add.</summary>
+    private const int MaxSize = TopicLimits.MaxPageBytes + 1024;
 
-    /// <summary>Encodes changes, oldest first. Each change increments the version by one, and the last one produced <paramref name="version"/>.</summary>
-    public static ReadOnlyMemory<byte> EncodeChanges(ulong version, IEnumerable<InterestChange> changes) =>
-        WireEncoding.Encode((version, changes), static (ref WireWriter writer, (ulong Version, IEnumerable<InterestChange> Changes) set) =>
-        {
-            writer.Number(VersionField, set.Version);
-            foreach (var (interest, isWithdrawn) in set.Changes)
-            {
-                var mark = writer.Begin(InterestField);
-                writer.Text(PatternField, interest.Pattern);
-                if (interest.Group is not null)
-                {
-                    writer.Text(GroupField, interest.Group);
-                }
+    /// <summary>An upper bound for the encoded size of an interest, in bytes.</summary>
+    public static int SizeOf(in Interest interest) =>
+        EntryOverhead + Encoding.UTF8.GetByteCount(interest.Pattern) + Encoding.UTF8.GetByteCount(interest.Group ?? "");
 
-                writer.Flag(WithdrawnField, isWithdrawn);
-                writer.End(mark);
-            }
-        });
+    public static MessagePayload Encode(InterestPage page) => MessagePayload.FromBytes(WireEncoding.Encode(page, Write));
 
-    /// <summary>Encodes a version with an empty list of subscriptions. Replies use this form to confirm a version.</summary>
-    public static ReadOnlyMemory<byte> EncodeVersion(ulong version) => Encode(version, []);
+    /// <summary>Encodes a page without entries, which confirms a version or asks for the next page.</summary>
+    public static MessagePayload Encode(ulong version, InterestPosition position) => Encode(new InterestPage(version, []) { Position = position });
 
-    /// <summary>Parses untrusted input. Limits are checked before anything is stored.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> source, out ulong version, out Interest[] interests)
+    /// <summary>Parses untrusted input. Returns null if it is malformed or exceeds a limit.</summary>
+    public static InterestPage? Read(ReadOnlySpan<byte> source)
     {
-        interests = [];
-        if (!TryReadChanges(source, out version, out var changes))
+        if (source.Length > MaxSize)
         {
-            return false;
+            return null;
         }
 
-        interests = [.. changes.Select(static change => change.Interest).Distinct()];
-        return true;
-    }
-
-    /// <inheritdoc cref="TryRead"/>
-    public static bool TryReadChanges(ReadOnlySpan<byte> source, out ulong version, out InterestChange[] changes)
-    {
-        version = 0;
-        changes = [];
-        if (source.Length > MaxSize || !TryScan(source, ref version, out var count) || count > TopicLimits.MaxSubscriptions)
-        {
-            return false;
-        }
-
-        var read = new InterestChange[count];
-        var next = 0;
-        var reader = new WireReader(source);
-        while (reader.Next())
-        {
-            if (reader.Field == InterestField)
-            {
-                if (!TryReadChange(reader.Bytes, out read[next++]))
-                {
-                    return false;
-                }
-            }
-        }
-
-        changes = read;
-        return true;
-    }
-
-    private static bool TryScan(ReadOnlySpan<byte> source, ref ulong version, out int count)
-    {
-        count = 0;
+        var (version, isChanges, offset, hasMore) = (0UL, false, 0, false);
+        InterestPosition? position = null;
+        List<InterestChange> entries = [];
         var reader = new WireReader(source);
         while (reader.Next())
         {
@@ -94,14 +54,100 @@ internal static class InterestFormat
                 case VersionField:
                     reader.Read(ref version);
                     break;
-                case InterestField:
-                    count++;
+                case InterestField when entries.Count < TopicLimits.MaxPageEntries && TryReadChange(reader.Bytes, out var change):
+                    entries.Add(change);
+                    break;
+                case IsChangesField:
+                    reader.Read(ref isChanges);
+                    break;
+                case OffsetField:
+                    reader.Read(ref offset);
+                    break;
+                case HasMoreField:
+                    reader.Read(ref hasMore);
+                    break;
+                case PositionField when TryReadPosition(reader.Bytes, out var read):
+                    position = read;
+                    break;
+                case InterestField or PositionField:
+                    return null;
+                default:
+                    break;
+            }
+        }
+
+        return reader.Malformed || offset > TopicLimits.MaxSubscriptions - entries.Count
+            ? null
+            : new InterestPage(version, [.. entries]) { IsChanges = isChanges, Offset = offset, HasMore = hasMore, Position = position };
+    }
+
+    /// <summary>Parses the reply to a request. Returns null if the request failed or the reply is malformed.</summary>
+    public static InterestPage? Read(in Answer answer) => answer.Outcome == SendOutcome.Handled ? Read(answer.Reply.Encoded.Span) : null;
+
+    /// <summary>Parses a request, and refuses it if it is malformed.</summary>
+    public static InterestPage ReadOrRefuse(MessageContext request, ILogger logger)
+    {
+        if (Read(request.Payload.Encoded.Span) is { } page)
+        {
+            return page;
+        }
+
+        logger.MalformedInterests(request.Sender);
+        throw new AnswerException(Answer.Refused("malformed interests"));
+    }
+
+    private static void Write(ref WireWriter writer, InterestPage page)
+    {
+        writer.Number(VersionField, page.Version);
+        foreach (var (interest, isWithdrawn) in page.Entries)
+        {
+            var mark = writer.Begin(InterestField);
+            writer.Text(PatternField, interest.Pattern);
+            if (interest.Group is not null)
+            {
+                writer.Text(GroupField, interest.Group);
+            }
+
+            writer.Flag(WithdrawnField, isWithdrawn);
+            writer.End(mark);
+        }
+
+        writer.Flag(IsChangesField, page.IsChanges);
+        writer.Number(OffsetField, page.Offset);
+        writer.Flag(HasMoreField, page.HasMore);
+        if (page.Position is { } position)
+        {
+            var mark = writer.Begin(PositionField);
+            writer.Number(VersionField, position.Version);
+            writer.Number(ListVersionField, position.ListVersion);
+            writer.Number(ListOffsetField, position.ListOffset);
+            writer.End(mark);
+        }
+    }
+
+    private static bool TryReadPosition(ReadOnlySpan<byte> source, out InterestPosition position)
+    {
+        var (version, listVersion, listOffset) = (0UL, 0UL, 0);
+        var reader = new WireReader(source);
+        while (reader.Next())
+        {
+            switch (reader.Field)
+            {
+                case VersionField:
+                    reader.Read(ref version);
+                    break;
+                case ListVersionField:
+                    reader.Read(ref listVersion);
+                    break;
+                case ListOffsetField:
+                    reader.Read(ref listOffset);
                     break;
                 default:
                     break;
             }
         }
 
+        position = new InterestPosition(version, listVersion, listOffset);
         return !reader.Malformed;
     }
 

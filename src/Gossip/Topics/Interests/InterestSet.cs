@@ -1,4 +1,4 @@
-using System.Text;
+using System.Runtime.InteropServices;
 
 namespace Gossip.Topics;
 
@@ -6,31 +6,40 @@ namespace Gossip.Topics;
 /// The distinct subscriptions (interests) of one node, with a version that increases with each change. Subscriptions with the same pattern and queue
 /// group share one entry. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// The set keeps at least as many recent changes as it has entries. A node gets the whole list only if it has missed more than those, so the list
+/// never costs more than the changes that it replaces.
+/// </remarks>
 internal sealed class InterestSet
 {
-    /// <summary>The wire overhead of an entry in bytes: the field key and length of the entry itself, of its pattern and of its queue group.</summary>
-    private const int EntryOverhead = 12;
-
-    /// <summary>The number of recent changes that are kept. A node that is further behind is sent all subscriptions instead.</summary>
-    private const int MaxRetainedChanges = 128;
+    /// <summary>The number of recent changes that even a small set keeps.</summary>
+    private const int MinRetainedChanges = 128;
 
     private readonly Dictionary<Interest, int> _counts = [];
-    private readonly Queue<InterestChange> _changes = [];
+    private List<InterestChange> _changes = [];
     private int _size;
-    private ReadOnlyMemory<byte>? _encoded;
+
+    /// <summary>The list as it was at one version, so that its pages fit together while the set changes.</summary>
+    private InterestPage? _list;
+
+    /// <summary>Exists from its first use until the set fits one page again.</summary>
+    private InterestCover? _cover;
+
+    /// <summary>The version since which the set has fitted one page.</summary>
+    private ulong _fitsSince;
 
     /// <summary>The version. 0 before the first change.</summary>
     public ulong Version { get; private set; }
 
     public int Count => _counts.Count;
 
-    /// <summary>The subscriptions in the wire format that is sent to other members.</summary>
-    public ReadOnlyMemory<byte> Encoded => _encoded ??= InterestFormat.Encode(Version, _counts.Keys);
+    /// <summary>Whether a node that reads no pages was given wider patterns in place of the subscriptions.</summary>
+    public bool IsCovered => _cover is not null;
 
-    /// <summary>Encodes the changes made after a version. Returns null if some of these changes have been discarded.</summary>
-    public ReadOnlyMemory<byte>? EncodeChangesSince(ulong version) => version <= Version && Version - version <= (ulong)_changes.Count
-        ? InterestFormat.EncodeChanges(Version, _changes.Skip(_changes.Count - (int)(Version - version)))
-        : (ReadOnlyMemory<byte>?)null;
+    private bool FitsOnePage => Count <= TopicLimits.MaxPageEntries && _size <= TopicLimits.MaxPageBytes;
+
+    /// <summary>The oldest version whose later changes are all retained.</summary>
+    private ulong Oldest => Version - (ulong)_changes.Count;
 
     /// <summary>Adds a subscription. If an equal one exists, only increments its reference count.</summary>
     /// <exception cref="SubscriptionLimitException">The node would have too many subscriptions. Nothing was changed.</exception>
@@ -42,23 +51,16 @@ internal sealed class InterestSet
             return;
         }
 
-        var size = _size + SizeOf(interest);
-        if (_counts.Count == TopicLimits.MaxSubscriptions)
+        if (Count == TopicLimits.MaxSubscriptions)
         {
             throw new SubscriptionLimitException(
-                $"The node has {_counts.Count} different subscriptions, and at most {TopicLimits.MaxSubscriptions} are allowed. "
+                $"The node has {Count} different subscriptions, and at most {TopicLimits.MaxSubscriptions} are allowed. "
                 + "Use wildcards, or dispose some subscriptions.");
         }
 
-        if (size > TopicLimits.MaxSetBytes)
-        {
-            throw new SubscriptionLimitException(
-                $"All subscriptions of the node would take {size} bytes, and at most {TopicLimits.MaxSetBytes} are allowed. "
-                + "Use wildcards or shorter names, or dispose some subscriptions.");
-        }
-
         _counts.Add(interest, 1);
-        RecordChange(size, new InterestChange(interest, IsWithdrawn: false));
+        _size += InterestFormat.SizeOf(interest);
+        Record(new InterestChange(interest, IsWithdrawn: false));
     }
 
     /// <summary>Decrements the reference count of a subscription, and removes the subscription when the count reaches zero.</summary>
@@ -72,23 +74,76 @@ internal sealed class InterestSet
         }
 
         _counts.Remove(interest);
-        RecordChange(_size - SizeOf(interest), new InterestChange(interest, IsWithdrawn: true));
+        _size -= InterestFormat.SizeOf(interest);
+        Record(new InterestChange(interest, IsWithdrawn: true));
     }
 
-    private void RecordChange(int size, in InterestChange change)
+    /// <summary>Gets the page that another node needs next. If that node is up to date, the page changes nothing there.</summary>
+    public InterestPage NextPage(InterestRecipient recipient)
     {
-        if (_changes.Count == MaxRetainedChanges)
+        var position = recipient.Position;
+        var takesChanges = recipient.TakesChanges && position.ListVersion == 0 && position.Version >= Oldest && position.Version <= Version;
+        return recipient.ReadsPages switch
         {
-            _changes.Dequeue();
+            true => takesChanges ? ChangesAfter(position.Version) : ListAfter(position),
+            _ when FitsOnePage => takesChanges && position.Version >= _fitsSince ? ChangesAfter(position.Version) : InterestPage.List(Version, _counts.Keys),
+            false => InterestPage.List(Version, (_cover ??= new InterestCover(_counts.Keys)).Interests),
+            null => new InterestPage(0, []), // every release ignores version 0, and the reply shows whether the node reads pages
+        };
+    }
+
+    /// <summary>Makes the next list a current one, which has no subscription that was withdrawn since.</summary>
+    public void ForgetList() => _list = null;
+
+    private static InterestChange[] FirstPageOf(ReadOnlySpan<InterestChange> entries)
+    {
+        var (count, size) = (0, 0);
+        while (count < Math.Min(entries.Length, TopicLimits.MaxPageEntries)
+            && (size += InterestFormat.SizeOf(entries[count].Interest)) <= TopicLimits.MaxPageBytes)
+        {
+            count++;
         }
 
-        _changes.Enqueue(change);
-        _size = size;
-        _encoded = null;
-        Version++;
+        return entries[..count].ToArray();
     }
 
-    /// <summary>An upper bound for the encoded size of an interest, in bytes.</summary>
-    public static int SizeOf(in Interest interest) =>
-        EntryOverhead + Encoding.UTF8.GetByteCount(interest.Pattern) + Encoding.UTF8.GetByteCount(interest.Group ?? "");
+    private InterestPage ChangesAfter(ulong version)
+    {
+        var changes = FirstPageOf(CollectionsMarshal.AsSpan(_changes)[(int)(version - Oldest)..]);
+        return new InterestPage(version + (ulong)changes.Length, changes) { IsChanges = true };
+    }
+
+    private InterestPage ListAfter(in InterestPosition position)
+    {
+        if (_list is null || (_list.Version < Version && (_list.Version <= position.Version || _list.Version < position.ListVersion)))
+        {
+            _list = InterestPage.List(Version, _counts.Keys);
+        }
+
+        var offset = position.ListVersion == _list.Version ? Math.Min(position.ListOffset, _list.Entries.Length) : 0;
+        var entries = FirstPageOf(_list.Entries.AsSpan(offset));
+        return new InterestPage(_list.Version, entries) { Offset = offset, HasMore = offset + entries.Length < _list.Entries.Length };
+    }
+
+    private void Record(in InterestChange change)
+    {
+        _changes.Add(change);
+        Version++;
+        var retained = Math.Max(Count, MinRetainedChanges);
+        if (_changes.Count > 2 * retained) // many at once, so that each change is copied about once
+        {
+            _changes = _changes[^retained..];
+            _list = _list?.Version >= Oldest ? _list : null; // the changes must continue where the list ends
+        }
+
+        if (FitsOnePage)
+        {
+            _cover = null;
+        }
+        else
+        {
+            _fitsSince = Version + 1;
+            _cover?.Apply(change);
+        }
+    }
 }

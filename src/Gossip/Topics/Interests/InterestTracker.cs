@@ -1,12 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Topics;
 
 /// <summary>
 /// Tracks the subscriptions (interests) of the other members. Each member gossips the version number of its subscriptions. If this node's copy is
-/// older, it fetches the subscriptions from that member. Every member therefore catches up eventually, even if messages are lost.
+/// older, it fetches the rest from that member, page by page.
+/// Every member therefore catches up eventually, even if messages are lost.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release. Late calls may still use it.")]
 internal sealed class InterestTracker(INodeContext host, MessageSender sender, CancellationToken stopped)
@@ -23,8 +25,7 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
     private readonly KnownInterests _known = new();
     private readonly Dictionary<NodeInstance, TaskCompletionSource> _fetching = [];
     private readonly SemaphoreSlim _slots = new(MaxConcurrentFetches, MaxConcurrentFetches);
-    private bool _isRefreshing;
-    private bool _hasChanged;
+    private long _fetchedPages;
     private volatile bool _hasCaughtUp;
 
     /// <inheritdoc cref="KnownInterests.Changes"/>
@@ -44,10 +45,19 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
 
     /// <summary>
     /// Waits until this node knows the subscriptions of the members in its view, so that its first publication reaches all subscribers. If a member does not
-    /// answer, the wait ends after the request timeout (1 s) or after <paramref name="maxWait"/>, whichever is shorter.
+    /// answer, the wait ends after a request timeout (1 s) in which no page arrived, or after <paramref name="maxWait"/>.
     /// </summary>
     public ValueTask CatchUpAsync(TimeSpan maxWait, CancellationToken cancellationToken) =>
-        _hasCaughtUp ? default : new(WaitForInitialFetchAsync(maxWait < Options.Timeout ? maxWait : Options.Timeout, cancellationToken));
+        _hasCaughtUp ? default : new(WaitForInitialFetchAsync(maxWait, cancellationToken));
+
+    /// <summary>The latest version of a member's subscriptions that this node has completely, or 0.</summary>
+    public ulong VersionOf(NodeInstance member)
+    {
+        lock (_gate)
+        {
+            return _known.PositionOf(member).Version;
+        }
+    }
 
     public void Match(string topic, List<Subscriber> found)
     {
@@ -65,116 +75,31 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         }
     }
 
-    /// <summary>Handles a member's complete list of subscriptions. Replies with the version that this node has afterwards.</summary>
-    public MessagePayload OnInterests(MessageContext context) =>
-        InterestFormat.TryRead(context.Payload.Encoded.Span, out var version, out var interests)
-            ? Apply(context.Sender, sender => _known.Apply(sender, version, interests))
-            : throw Malformed(context.Sender);
-
-    /// <summary>
-    /// Handles the latest changes to a member's subscriptions. If this node has missed earlier changes, it replies with its older version, and the
-    /// member then sends all subscriptions.
-    /// </summary>
-    public MessagePayload OnChanges(MessageContext context) =>
-        InterestFormat.TryReadChanges(context.Payload.Encoded.Span, out var version, out var changes)
-            ? Apply(context.Sender, sender => _known.ApplyChanges(sender, version, changes))
-            : throw Malformed(context.Sender);
-
-    /// <summary>Handles a change of the cluster view. The work runs on the thread pool, because the caller must not be blocked.</summary>
-    public void OnViewChanged()
+    /// <summary>Handles a page of a member's subscriptions. The reply has this node's position, from which the member continues.</summary>
+    public MessagePayload OnPage(MessageContext context, bool isChanges)
     {
+        var page = InterestFormat.ReadOrRefuse(context, host.Logger) with { IsChanges = isChanges };
         lock (_gate)
         {
-            _hasChanged = true;
-            if (_isRefreshing || stopped.IsCancellationRequested)
-            {
-                return;
-            }
-
-            _isRefreshing = true;
-        }
-
-        ThreadPool.UnsafeQueueUserWorkItem(static tracker => tracker.Refresh(), this, preferLocal: false);
-    }
-
-    private async Task WaitForInitialFetchAsync(TimeSpan maxWait, CancellationToken cancellationToken)
-    {
-        var view = host.View;
-        RefreshFrom(view);
-        Task[] running;
-        NodeInstance[] others;
-        lock (_gate)
-        {
-            running = [.. _fetching.Values.Select(static fetching => fetching.Task)];
-            others = [.. view.Members.Select(static member => member.Instance)
-                .Where(member => IsMember(member) && !_fetching.ContainsKey(member) && _known.VersionOf(member) == 0)];
-        }
-
-        // Gossip about a new subscription may not have reached this node yet, so members with no known subscriptions are asked, too.
-        await Task.WhenAll(running.Concat(others.Select(FetchOnceAsync)))
-            .WaitAsync(maxWait, host.TimeProvider, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellationToken.ThrowIfCancellationRequested();
-        _hasCaughtUp = true;
-    }
-
-    private AnswerException Malformed(NodeInstance sender)
-    {
-        host.Logger.MalformedInterests(sender);
-        return new AnswerException(Answer.Refused("malformed interests"));
-    }
-
-    private MessagePayload Apply(NodeInstance sender, Action<NodeInstance> apply)
-    {
-        lock (_gate)
-        {
-            if (!IsMember(sender))
+            if (!IsMember(context.Sender))
             {
                 throw new AnswerException(Answer.Refused("the sender is not a known member"));
             }
 
-            apply(sender);
-            return MessagePayload.FromBytes(InterestFormat.EncodeVersion(_known.VersionOf(sender)));
+            _known.Apply(context.Sender, page);
+            var position = _known.PositionOf(context.Sender);
+            return InterestFormat.Encode(position.Version, position);
         }
     }
 
-    private void Refresh()
-    {
-        try
-        {
-            while (true)
-            {
-                lock (_gate)
-                {
-                    if (!_hasChanged)
-                    {
-                        _isRefreshing = false;
-                        return;
-                    }
-
-                    _hasChanged = false;
-                }
-
-                RefreshFrom(host.View);
-            }
-        }
-        catch (Exception e)
-        {
-            host.Logger.FollowingFailed(e);
-            lock (_gate)
-            {
-                _isRefreshing = false; // the next view change restarts the refresh
-            }
-        }
-    }
-
-    private void RefreshFrom(ClusterView view)
+    /// <summary>Forgets the members that have left the view, and starts to fetch from those with a later version.</summary>
+    public void Refresh()
     {
         List<NodeInstance> toFetch = [];
         lock (_gate)
         {
             _known.RetainOnly(IsMember);
-            foreach (var member in view.Members)
+            foreach (var member in host.View.Members)
             {
                 if (IsBehind(member) && _fetching.TryAdd(member.Instance, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)))
                 {
@@ -189,6 +114,33 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         }
     }
 
+    private async Task WaitForInitialFetchAsync(TimeSpan maxWait, CancellationToken cancellationToken)
+    {
+        var started = host.TimeProvider.GetTicks();
+        Refresh();
+        Task[] running;
+        NodeInstance[] others;
+        lock (_gate)
+        {
+            running = [.. _fetching.Values.Select(static fetching => fetching.Task)];
+            others = [.. host.View.Members.Select(static member => member.Instance)
+                .Where(member => IsMember(member) && !_fetching.ContainsKey(member) && _known.PositionOf(member).Version == 0)];
+        }
+
+        // Gossip about a new subscription may not have reached this node yet, so members with no known subscriptions are asked, too.
+        var all = Task.WhenAll(running.Concat(others.Select(FetchUnannouncedAsync)));
+        var (left, pages) = (maxWait, -1L);
+        while (!all.IsCompleted && left > TimeSpan.Zero && Interlocked.Read(ref _fetchedPages) is var fetched && fetched > pages)
+        {
+            await all.WaitAsync(left < Options.Timeout ? left : Options.Timeout, host.TimeProvider, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            (left, pages) = (maxWait - host.TimeProvider.Since(started), fetched);
+        }
+
+        _hasCaughtUp = true;
+    }
+
     private async Task FetchAsync(NodeInstance instance)
     {
         try
@@ -200,10 +152,9 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
                     await Task.Delay(RetrySchedule.AfterFailure(attempt - 1), host.TimeProvider, stopped).ConfigureAwait(false);
                 }
 
-                var answer = await RequestInterestsAsync(instance).ConfigureAwait(false);
-                if (!TryApplyReply(instance, answer))
+                if (await TryFetchPageAsync(instance).ConfigureAwait(false))
                 {
-                    host.Logger.FetchFailed(instance, answer.Outcome, answer.Error);
+                    attempt = 0; // resets the backoff, so that the next page is fetched at once
                 }
             }
         }
@@ -221,39 +172,54 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         }
     }
 
-    private async Task FetchOnceAsync(NodeInstance instance) => TryApplyReply(instance, await RequestInterestsAsync(instance).ConfigureAwait(false));
+    private async Task FetchUnannouncedAsync(NodeInstance instance)
+    {
+        for (var hasAdvanced = true; hasAdvanced && !_hasCaughtUp;)
+        {
+            hasAdvanced = await TryFetchPageAsync(instance).ConfigureAwait(false);
+        }
+    }
 
-    private async Task<Answer> RequestInterestsAsync(NodeInstance instance)
+    /// <summary>Fetches the next page from a member. Returns false if that failed, or if this node's position is the same afterwards.</summary>
+    private async Task<bool> TryFetchPageAsync(NodeInstance instance)
     {
         await _slots.WaitAsync(stopped).ConfigureAwait(false);
         try
         {
-            var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.GetInterests, MessagePayload.Empty, Options, stopped)
+            InterestPosition position;
+            lock (_gate)
+            {
+                position = _known.PositionOf(instance);
+            }
+
+            var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.GetInterests, InterestFormat.Encode(0, position), Options, stopped)
                 .ConfigureAwait(false);
-            return target == instance ? answer : new Answer(SendOutcome.Left);
+            if (target != instance || InterestFormat.Read(answer) is not { } page)
+            {
+                host.Logger.FetchFailed(instance, target == instance ? answer.Outcome : SendOutcome.Left, answer.Error);
+                return false;
+            }
+
+            lock (_gate)
+            {
+                if (IsMember(instance))
+                {
+                    _known.Apply(instance, page);
+                }
+
+                if (_known.PositionOf(instance) == position)
+                {
+                    return false;
+                }
+            }
+
+            Interlocked.Increment(ref _fetchedPages);
+            return true;
         }
         finally
         {
             _slots.Release();
         }
-    }
-
-    private bool TryApplyReply(NodeInstance instance, in Answer answer)
-    {
-        if (answer.Outcome != SendOutcome.Handled || !InterestFormat.TryRead(answer.Reply.Encoded.Span, out var version, out var interests))
-        {
-            return false;
-        }
-
-        lock (_gate)
-        {
-            if (IsMember(instance))
-            {
-                _known.Apply(instance, version, interests);
-            }
-        }
-
-        return true;
     }
 
     /// <summary>
@@ -287,7 +253,7 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         && member.State is MemberState.Alive or MemberState.Suspect
         && member.SystemFacts.TryGetValue(FactKey, out MetadataValue reported)
         && reported.TryGet(out ulong version)
-        && version > _known.VersionOf(member.Instance);
+        && version > _known.PositionOf(member.Instance).Version;
 
     private bool IsMember(NodeInstance instance) => host.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
 }

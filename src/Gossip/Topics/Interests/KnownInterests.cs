@@ -14,74 +14,30 @@ internal sealed class KnownInterests
     /// <summary>Rises with every change that can alter what a topic matches. Any thread may read it.</summary>
     public long Changes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>The known version of a node's subscriptions, or 0.</summary>
-    public ulong VersionOf(NodeInstance instance) => _known.GetValueOrDefault(instance)?.Version ?? 0;
+    /// <summary>How much of a node's subscriptions is known.</summary>
+    public InterestPosition PositionOf(NodeInstance instance) => _known.GetValueOrDefault(instance)?.Position ?? default;
 
-    /// <summary>Replaces the subscriptions of a node, unless the same or a later version is already known.</summary>
-    public void Apply(NodeInstance instance, ulong version, Interest[] interests)
+    /// <summary>Applies what is new in a page of a node's subscriptions, unless earlier pages are missing.</summary>
+    public void Apply(NodeInstance instance, InterestPage page)
     {
-        if (version <= VersionOf(instance))
+        var known = _known.GetValueOrDefault(instance) ?? new NodeInterests(this, instance);
+        known.Apply(page);
+        if (known.Position != default)
         {
-            return;
+            _known[instance] = known;
         }
-
-        RemoveNode(instance);
-        var known = new NodeInterests { Version = version };
-        _known.Add(instance, known);
-        foreach (var interest in interests)
-        {
-            Add(instance, known, interest);
-        }
-    }
-
-    /// <summary>
-    /// Applies incremental changes, the last of which produced <paramref name="version"/>. Does nothing if earlier changes are missing, or if the
-    /// result could exceed the limits.
-    /// </summary>
-    public void ApplyChanges(NodeInstance instance, ulong version, ReadOnlySpan<InterestChange> changes)
-    {
-        var before = VersionOf(instance);
-        if (version <= before || version - before > (ulong)changes.Length)
-        {
-            return;
-        }
-
-        changes = changes[^(int)(version - before)..];
-        var known = _known.GetValueOrDefault(instance) ?? new NodeInterests();
-        var (count, size) = (known.Interests.Count, known.Size);
-        foreach (var (interest, isWithdrawn) in changes)
-        {
-            count += isWithdrawn ? 0 : 1;
-            size += isWithdrawn ? 0 : InterestSet.SizeOf(interest);
-        }
-
-        if (count > TopicLimits.MaxSubscriptions || size > TopicLimits.MaxSetBytes)
-        {
-            return;
-        }
-
-        foreach (var (interest, isWithdrawn) in changes)
-        {
-            if (isWithdrawn)
-            {
-                Remove(instance, known, interest);
-            }
-            else
-            {
-                Add(instance, known, interest);
-            }
-        }
-
-        known.Version = version;
-        _known[instance] = known;
     }
 
     /// <summary>Removes the subscriptions of nodes that left or died. If such a node returns, its subscriptions are fetched again.</summary>
     public void RetainOnly(Func<NodeInstance, bool> isMember)
     {
-        foreach (var instance in _known.Keys.Where(instance => !isMember(instance)).ToArray())
+        foreach (var (instance, known) in _known)
         {
-            RemoveNode(instance);
+            if (!isMember(instance))
+            {
+                known.Clear();
+                _known.Remove(instance);
+            }
         }
     }
 
@@ -101,25 +57,8 @@ internal sealed class KnownInterests
         return index;
     }
 
-    private void RemoveNode(NodeInstance instance)
+    private void Add(NodeInstance instance, in Interest interest)
     {
-        if (_known.Remove(instance, out var known))
-        {
-            foreach (var interest in known.Interests.ToArray())
-            {
-                Remove(instance, known, interest);
-            }
-        }
-    }
-
-    private void Add(NodeInstance instance, NodeInterests known, in Interest interest)
-    {
-        if (!known.Interests.Add(interest))
-        {
-            return;
-        }
-
-        known.Size += InterestSet.SizeOf(interest);
         _trie.Add(interest.Pattern, new Subscriber(instance, interest.Group));
         Changes++;
         if (interest.Group is { } group)
@@ -128,14 +67,8 @@ internal sealed class KnownInterests
         }
     }
 
-    private void Remove(NodeInstance instance, NodeInterests known, in Interest interest)
+    private void Remove(NodeInstance instance, in Interest interest)
     {
-        if (!known.Interests.Remove(interest))
-        {
-            return;
-        }
-
-        known.Size -= InterestSet.SizeOf(interest);
         _trie.Remove(interest.Pattern, new Subscriber(instance, interest.Group));
         Changes++;
         if (interest.Group is { } group && --_groupRefCounts[group] == 0)
@@ -145,13 +78,11 @@ internal sealed class KnownInterests
         }
     }
 
-    private sealed class NodeInterests
+    private sealed class NodeInterests(KnownInterests owner, NodeInstance instance) : InterestCopy
     {
-        public ulong Version { get; set; }
+        protected override void OnAdding(in Interest interest) => owner.Add(instance, interest);
 
-        public HashSet<Interest> Interests { get; } = [];
-
-        public int Size { get; set; }
+        protected override void OnRemoved(in Interest interest) => owner.Remove(instance, interest);
     }
 }
 

@@ -37,7 +37,7 @@ public sealed class ClientSubscriptionTests
     {
         const int Single = 20;
         await _cluster.Run(Task.WhenAll(Enumerable.Range(0, Many - Single).Select(i => Subscribing($"topic.{i:0000}"))));
-        var all = InterestFormat.Encode(1, Enumerable.Range(0, Many).Select(static i => new Interest($"topic.{i:0000}", null))).Length;
+        var all = InterestFormat.Encode(InterestPage.List(1, Enumerable.Range(0, Many).Select(static i => new Interest($"topic.{i:0000}", null)))).Size;
         _bytes = 0;
         for (var i = Many - Single; i < Many; i++)
         {
@@ -83,10 +83,13 @@ public sealed class ClientSubscriptionTests
     [Fact]
     public async Task Refused_subscription_of_a_client_names_the_limit_of_the_member()
     {
-        await _cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => _member.Topics.SubscribeAsync($"own.{i}", static (_, _) => default, cancellationToken: Token))));
+        var own = await _cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => _member.Topics.SubscribeAsync($"own.{i}", static (_, _) => default, cancellationToken: Token))));
         var error = await Assert.ThrowsAsync<SubscribeException>(() => SubscribeAsync("a"));
         Assert.Contains($"{_member.Self} refused: ", error.Message, StringComparison.Ordinal);
         Assert.Contains($"at most {GossipTopics.MaxSubscriptions} are allowed", error.Message, StringComparison.Ordinal);
+        await _cluster.Run(own[0].DisposeAsync().AsTask());
+        await SubscribeAsync("b");
+        Assert.Equal("0 1", await PublishAsync("a", "b"));
     }
 
     [Fact]
@@ -97,16 +100,16 @@ public sealed class ClientSubscriptionTests
         var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), Token);
         for (var i = 0; i < ClientProxies.MaxClients; i++)
         {
-            await Assert.ThrowsAsync<AnswerException>(() => proxies.OnChangesAsync(Request(i, InterestFormat.EncodeVersion(5))).AsTask()); // the first five are missing
+            await Assert.ThrowsAsync<AnswerException>(() => proxies.OnPageAsync(Request(i, new InterestPage(5, [])), isChanges: true).AsTask()); // the first five are missing
         }
 
-        var interests = InterestFormat.Encode(1, [new Interest("a", null)]);
-        await Assert.ThrowsAsync<AnswerException>(() => proxies.OnInterestsAsync(Request(ClientProxies.MaxClients, interests)).AsTask());
+        var interests = InterestPage.List(1, [new Interest("a", null)]);
+        await Assert.ThrowsAsync<AnswerException>(() => proxies.OnPageAsync(Request(ClientProxies.MaxClients, interests), isChanges: false).AsTask());
         await _cluster.Run(Task.Delay(ClientProxies.Lease * 2, _cluster.Clock, Token));
-        await _cluster.Run(proxies.OnInterestsAsync(Request(ClientProxies.MaxClients, interests)).AsTask());
+        await _cluster.Run(proxies.OnPageAsync(Request(ClientProxies.MaxClients, interests), isChanges: false).AsTask());
         Assert.Equal(1, local.Count);
 
-        MessageContext Request(int client, ReadOnlyMemory<byte> payload) => new() { Sender = new NodeInstance(new NodeId((UInt128)(client + 1000)), 1), Payload = MessagePayload.FromBytes(payload) };
+        MessageContext Request(int client, InterestPage page) => new() { Sender = new NodeInstance(new NodeId((UInt128)(client + 1000)), 1), Payload = InterestFormat.Encode(page) };
     }
 
     private Task<IAsyncDisposable> SubscribeAsync(string pattern) => _cluster.Run(Subscribing(pattern));

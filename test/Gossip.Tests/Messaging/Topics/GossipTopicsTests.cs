@@ -328,11 +328,7 @@ public class GossipTopicsTests
             await Assert.ThrowsAnyAsync<ArgumentException>(() => node.Topics.SubscribeAsync("t", (_, _) => default, options, Token));
         }
 
-        for (var i = 0; i < GossipTopics.MaxSubscriptions; i++)
-        {
-            await node.Topics.SubscribeAsync($"t.{i}", (_, _) => default, cancellationToken: Token);
-        }
-
+        await Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => node.Topics.SubscribeAsync($"t.{i}", (_, _) => default, cancellationToken: Token)));
         await Assert.ThrowsAsync<SubscriptionLimitException>(() => node.Topics.SubscribeAsync("one.more", (_, _) => default, cancellationToken: Token));
         Assert.Equal(GossipTopics.MaxSubscriptions, node.Topics.SubscriptionCount);
         Assert.True((await PublishAsync(node, "one.more")).IsEmpty);

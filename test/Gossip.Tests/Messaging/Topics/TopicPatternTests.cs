@@ -103,11 +103,11 @@ public class TopicPatternTests
                 var (pattern, value) = there[random.Next(there.Count)];
                 Assert.True(trie.Remove(pattern, value), $"seed {seed}, round {round}");
                 there.Remove((pattern, value));
-                Assert.True(there.Contains((pattern, value)) || !trie.Remove(pattern, value), $"seed {seed}, round {round}: removed twice");
+                Assert.False(trie.Remove(pattern, value), $"seed {seed}, round {round}: removed twice");
             }
             else
             {
-                var (pattern, value) = (RandomPattern(random), random.Next(3));
+                var (pattern, value) = (round % 100 < 60 ? ">" : RandomPattern(random), round);
                 trie.Add(pattern, value);
                 there.Add((pattern, value));
             }

@@ -157,12 +157,12 @@ public class TopicSpreadTests
     }
 
     [Fact]
-    public async Task Node_near_its_limit_replaces_many_subscriptions_at_once()
+    public async Task Node_with_a_full_page_replaces_many_subscriptions_at_once()
     {
         const int Replaced = 60;
         var cluster = TestCluster.Of(2);
         var topics = cluster.Nodes[0].Topics;
-        var first = await cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions - 24).Select(i => SubscribeAsync($"old.{i}"))));
+        var first = await cluster.Run(Task.WhenAll(Enumerable.Range(0, TopicLimits.MaxPageEntries - 24).Select(i => SubscribeAsync($"old.{i}"))));
         var ends = first.Take(Replaced).Select(static one => one.DisposeAsync().AsTask()).ToArray();
         await cluster.Run(Task.WhenAll(Enumerable.Range(0, Replaced).Select(i => SubscribeAsync($"new.{i}"))));
         await cluster.Run(Task.WhenAll(ends));
@@ -211,20 +211,22 @@ public class TopicSpreadTests
         var cluster = TestCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var follower = new InterestTracker(a, sender: null!, Token); // which it needs to ask, and is not to
-        var set = InterestFormat.Encode(1, [new Interest("t", null)]);
-        var refused = Assert.Throws<AnswerException>(() => follower.OnInterests(Context(new NodeInstance(new NodeId(99), 1), set)));
+        var set = InterestPage.List(1, [new Interest("t", null)]);
+        var refused = Assert.Throws<AnswerException>(() => Send(Context(new NodeInstance(new NodeId(99), 1), set)));
         Assert.Equal(SendOutcome.Refused, refused.Answer.Outcome);
-        Assert.Throws<AnswerException>(() => follower.OnInterests(Context(b.Self with { Generation = b.Self.Generation + 1 }, set))); // not known yet
-        Assert.Throws<AnswerException>(() => follower.OnInterests(Context(a.Self, set)));
-        Assert.Throws<AnswerException>(() => follower.OnInterests(Context(b.Self, InterestFormat.Encode(1, [new Interest("t.", null)]))));
+        Assert.Throws<AnswerException>(() => Send(Context(b.Self with { Generation = b.Self.Generation + 1 }, set))); // not known yet
+        Assert.Throws<AnswerException>(() => Send(Context(a.Self, set)));
+        Assert.Throws<AnswerException>(() => Send(Context(b.Self, InterestPage.List(1, [new Interest("t.", null)]))));
         Assert.Equal(0, follower.Count);
-        Assert.True(InterestFormat.TryRead(follower.OnInterests(Context(b.Self, set)).Encoded.Span, out var version, out _));
+        var version = InterestFormat.Read(Send(Context(b.Self, set)).Encoded.Span)!.Version;
         Assert.Equal((1UL, 1), (version, follower.Count));
         b.State = MemberState.Dead;
         cluster.Publish();
-        Assert.Throws<AnswerException>(() => follower.OnInterests(Context(b.Self, InterestFormat.Encode(2, []))));
+        Assert.Throws<AnswerException>(() => Send(Context(b.Self, InterestPage.List(2, []))));
 
-        MessageContext Context(NodeInstance from, ReadOnlyMemory<byte> payload) => new(a.Types)
+        MessagePayload Send(MessageContext context) => follower.OnPage(context, isChanges: false);
+
+        MessageContext Context(NodeInstance from, InterestPage page) => new(a.Types)
         {
             Sender = from,
             Type = TopicMessage.Interests,
@@ -233,7 +235,7 @@ public class TopicSpreadTests
             Created = cluster.Clock.GetUtcNow(),
             Delivery = Delivery.Reliable,
             Headers = new Dictionary<string, string>(),
-            Payload = MessagePayload.FromBytes(payload),
+            Payload = InterestFormat.Encode(page),
         };
     }
 

@@ -23,13 +23,11 @@ public class InterestTests
         Assert.Equal((2UL, 2), (set.Version, set.Count)); // one is left
         set.Remove(new Interest("a", null));
         Assert.Equal((3UL, 1), (set.Version, set.Count));
-        Assert.True(InterestFormat.TryRead(set.Encoded.Span, out var version, out var interests));
-        Assert.Equal(3UL, version);
-        Assert.Equal([new Interest("a", "g")], interests);
+        Assert.Equal([new InterestChange(new Interest("a", "g"), IsWithdrawn: false)], set.NextPage(InterestRecipient.Asking(Bob, position: null)).Entries);
     }
 
     [Fact]
-    public void Subscription_beyond_a_limit_throws_and_changes_nothing()
+    public void Subscription_beyond_the_limit_throws_and_changes_nothing()
     {
         var many = new InterestSet();
         for (var i = 0; i < GossipTopics.MaxSubscriptions; i++)
@@ -37,48 +35,45 @@ public class InterestTests
             many.Add(new Interest($"t.{i}", null));
         }
 
-        Assert.Throws<SubscriptionLimitException>(() => many.Add(new Interest("one.more", null)));
+        var error = Assert.Throws<SubscriptionLimitException>(() => many.Add(new Interest("one.more", null)));
+        Assert.Contains("at most 131072", error.Message, StringComparison.Ordinal);
         many.Add(new Interest("t.7", null)); // which is there already
         Assert.Equal(((ulong)GossipTopics.MaxSubscriptions, GossipTopics.MaxSubscriptions), (many.Version, many.Count));
-        Assert.True(InterestFormat.TryRead(many.Encoded.Span, out _, out var interests));
-        Assert.Equal(GossipTopics.MaxSubscriptions, interests.Length);
+    }
 
+    [Fact]
+    public void Page_of_the_longest_subscriptions_is_nearly_full_and_reads_back()
+    {
         var large = new InterestSet();
-        var count = 0;
-        var error = Assert.Throws<SubscriptionLimitException>(Fill);
-        Assert.Contains("65536", error.Message, StringComparison.Ordinal);
-        Assert.Equal(count, large.Count);
-        Assert.InRange(large.Encoded.Length, TopicLimits.MaxSetBytes * 9 / 10, TopicLimits.MaxSetBytes);
-        Assert.True(InterestFormat.TryRead(large.Encoded.Span, out _, out interests));
-        Assert.Equal(count, interests.Length);
-
-        void Fill()
+        for (var i = 0; i < TopicLimits.MaxPageEntries; i++)
         {
-            for (; count < GossipTopics.MaxSubscriptions; count++)
-            {
-                large.Add(new Interest($"{count}.".PadRight(TopicPattern.MaxBytes, 'x'), new string('g', TopicLimits.MaxGroupBytes)));
-            }
+            large.Add(new Interest($"{i}.".PadRight(TopicPattern.MaxBytes, 'x'), new string('g', TopicLimits.MaxGroupBytes)));
         }
+
+        var page = large.NextPage(InterestRecipient.Asking(Bob, default(InterestPosition)));
+        var encoded = InterestFormat.Encode(page).Encoded;
+        Assert.InRange(encoded.Length, TopicLimits.MaxPageBytes * 9 / 10, TopicLimits.MaxPageBytes);
+        Assert.Equal(page.Entries, InterestFormat.Read(encoded.Span)!.Entries);
     }
 
     [Fact]
     public void Newer_interests_replace_older_ones_and_older_ones_are_ignored()
     {
         var known = new KnownInterests();
-        known.Apply(Ann, 2, [new Interest("a.*", null), new Interest("a.b", "g")]);
-        known.Apply(Bob, 1, [new Interest("a.>", "g")]);
+        known.Apply(Ann, InterestPage.List(2, [new Interest("a.*", null), new Interest("a.b", "g")]));
+        known.Apply(Bob, InterestPage.List(1, [new Interest("a.>", "g")]));
         Assert.Equal([new Subscriber(Ann, null), new Subscriber(Ann, "g"), new Subscriber(Bob, "g")], Match(known, "a.b"));
-        known.Apply(Ann, 1, []);
-        known.Apply(Ann, 2, []);
+        known.Apply(Ann, InterestPage.List(1, []));
+        known.Apply(Ann, InterestPage.List(2, []));
         Assert.Equal(3, Match(known, "a.b").Length);
-        known.Apply(Ann, 3, [new Interest("c", null)]);
+        known.Apply(Ann, InterestPage.List(3, [new Interest("c", null)]));
         Assert.Equal([new Subscriber(Bob, "g")], Match(known, "a.b"));
         Assert.Equal([new Subscriber(Ann, null)], Match(known, "c"));
         known.RetainOnly(life => life == Ann);
         Assert.Empty(Match(known, "a.b"));
         Assert.Equal(1, known.Count);
-        Assert.Equal(0UL, known.VersionOf(Bob));
-        known.Apply(Bob, 1, [new Interest("a.b", null)]); // back from the dead
+        Assert.Equal(0UL, known.PositionOf(Bob).Version);
+        known.Apply(Bob, InterestPage.List(1, [new Interest("a.b", null)])); // back from the dead
         Assert.Single(Match(known, "a.b"));
     }
 
@@ -90,41 +85,17 @@ public class InterestTests
         set.Add(new Interest("a", null));
         set.Add(new Interest("b", "g"));
         Send(after: 0);
-        Assert.Equal(2UL, known.VersionOf(Ann));
+        Assert.Equal(2UL, known.PositionOf(Ann).Version);
         set.Remove(new Interest("a", null));
         set.Add(new Interest("c", null));
         Send(after: 3); // a gap
-        Assert.Equal(2UL, known.VersionOf(Ann));
+        Assert.Equal(2UL, known.PositionOf(Ann).Version);
         Send(after: 1);
         Send(after: 1);
-        Assert.Equal(4UL, known.VersionOf(Ann));
+        Assert.Equal(4UL, known.PositionOf(Ann).Version);
         Assert.Equal([0, 1, 1], new[] { "a", "b", "c" }.Select(topic => Match(known, topic).Length));
 
-        void Send(ulong after)
-        {
-            Assert.True(InterestFormat.TryReadChanges(set.EncodeChangesSince(after)!.Value.Span, out var version, out var changes));
-            known.ApplyChanges(Ann, version, changes);
-        }
-    }
-
-    [Fact]
-    public void Old_changes_are_forgotten_and_changes_beyond_the_limits_are_ignored()
-    {
-        var set = new InterestSet();
-        var known = new KnownInterests();
-        for (var i = 0; i < GossipTopics.MaxSubscriptions; i++)
-        {
-            set.Add(new Interest($"t.{i}", null));
-        }
-
-        Assert.Null(set.EncodeChangesSince(0));
-        Assert.Null(set.EncodeChangesSince(set.Version + 1));
-        Assert.Equal(InterestFormat.EncodeVersion(set.Version).ToArray(), set.EncodeChangesSince(set.Version)!.Value.ToArray());
-        Assert.True(InterestFormat.TryRead(set.Encoded.Span, out var version, out var interests));
-        known.Apply(Ann, version, interests);
-        known.ApplyChanges(Ann, version + 1, [new InterestChange(new Interest("one.more", null), IsWithdrawn: false)]);
-        Assert.Equal(version, known.VersionOf(Ann));
-        Assert.Empty(Match(known, "one.more"));
+        void Send(ulong after) => known.Apply(Ann, set.NextPage(InterestRecipient.Asking(Bob, new InterestPosition(after))));
     }
 
     [Fact]
@@ -132,27 +103,28 @@ public class InterestTests
     {
         var known = new KnownInterests();
         Assert.Equal([0, 0], [known.NextRoundRobinIndex("g"), known.NextRoundRobinIndex("g")]);
-        known.Apply(Ann, 1, [new Interest("a", "g")]);
+        known.Apply(Ann, InterestPage.List(1, [new Interest("a", "g")]));
         Assert.Equal([0, 1, 2], [known.NextRoundRobinIndex("g"), known.NextRoundRobinIndex("g"), known.NextRoundRobinIndex("g")]);
-        known.Apply(Ann, 2, []);
-        known.Apply(Ann, 3, [new Interest("a", "g")]);
+        known.Apply(Ann, InterestPage.List(2, []));
+        known.Apply(Ann, InterestPage.List(3, [new Interest("a", "g")]));
         Assert.Equal(0, known.NextRoundRobinIndex("g"));
     }
 
     [Fact]
     public void Malformed_or_oversized_interest_sets_are_refused()
     {
-        Assert.False(Reads(InterestFormat.Encode(1, [new Interest("a..b", null)])));
-        Assert.False(Reads(InterestFormat.Encode(1, [new Interest("", null)])));
-        Assert.False(Reads(InterestFormat.Encode(1, [new Interest("a", "")])));
-        Assert.False(Reads(InterestFormat.Encode(1, [new Interest("a", new string('g', TopicLimits.MaxGroupBytes + 1))])));
-        Assert.False(Reads(InterestFormat.Encode(1, [.. Enumerable.Range(0, GossipTopics.MaxSubscriptions + 1).Select(i => new Interest($"t{i}", null))])));
-        Assert.False(Reads(new byte[TopicLimits.MaxSetBytes * 2]));
+        Assert.False(Reads(Encode(1, [new Interest("a..b", null)])));
+        Assert.False(Reads(Encode(1, [new Interest("", null)])));
+        Assert.False(Reads(Encode(1, [new Interest("a", "")])));
+        Assert.False(Reads(Encode(1, [new Interest("a", new string('g', TopicLimits.MaxGroupBytes + 1))])));
+        Assert.False(Reads(Encode(1, [.. Enumerable.Range(0, TopicLimits.MaxPageEntries + 1).Select(i => new Interest($"t{i}", null))])));
+        Assert.False(Reads(new byte[TopicLimits.MaxPageBytes * 2]));
+        Assert.False(Reads(InterestFormat.Encode(InterestPage.List(1, [new Interest("a", null)]) with { Offset = GossipTopics.MaxSubscriptions }).Encoded));
         Assert.True(Reads(default)); // nothing, under version 0
-        byte[] later = [.. InterestFormat.Encode(1, [new Interest("a", null)]).Span, 0x7a, 0x01, 0x00];
+        byte[] later = [.. Encode(1, [new Interest("a", null)]).Span, 0x7a, 0x01, 0x00];
         Assert.True(Reads(later));
 
-        static bool Reads(ReadOnlyMemory<byte> bytes) => InterestFormat.TryRead(bytes.Span, out _, out _);
+        static bool Reads(ReadOnlyMemory<byte> bytes) => InterestFormat.Read(bytes.Span) is not null;
     }
 
     [Fact]
@@ -161,18 +133,18 @@ public class InterestTests
     {
         byte[][] golden =
         [
-            InterestFormat.EncodeVersion(7).ToArray(),
-            InterestFormat.Encode(3, [new Interest("orders.*.created", null), new Interest("orders.>", "billing")]).ToArray(),
-            InterestFormat.Encode(300, [.. Enumerable.Range(0, 40).Select(i => new Interest($"t.{i}", i % 2 == 0 ? "g" : null))]).ToArray(),
+            InterestFormat.Encode(7, new InterestPosition(1, 2, 3)).Encoded.ToArray(),
+            Encode(3, [new Interest("orders.*.created", null), new Interest("orders.>", "billing")]).ToArray(),
+            Encode(300, [.. Enumerable.Range(0, 40).Select(i => new Interest($"t.{i}", i % 2 == 0 ? "g" : null))]).ToArray(),
         ];
         var read = 0;
         Fuzz.Run("interests", golden, 4096, 128, input =>
         {
-            if (InterestFormat.TryRead(input, out _, out var interests))
+            if (InterestFormat.Read(input) is { } page)
             {
                 read++;
-                Assert.True(interests.Length <= GossipTopics.MaxSubscriptions);
-                foreach (var interest in interests)
+                Assert.True(page.Entries.Length <= TopicLimits.MaxPageEntries);
+                foreach (var (interest, _) in page.Entries)
                 {
                     Assert.Null(TopicSyntax.FindError(interest.Pattern, isPattern: true, out _));
                 }
@@ -226,6 +198,8 @@ public class InterestTests
         });
         Assert.True(read > 100);
     }
+
+    private static ReadOnlyMemory<byte> Encode(ulong version, Interest[] interests) => InterestFormat.Encode(InterestPage.List(version, interests)).Encoded;
 
     private static Subscriber[] Match(KnownInterests known, string topic)
     {
