@@ -53,7 +53,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
 
     /// <summary>
     /// The fraction of datagrams that the network drops, from 0 to 1. Probes and best-effort messages use datagrams. Reliable messages, streams and
-    /// the table use connections, which are not affected. Default: 0.
+    /// the table use connections, which are not affected. If nearly all datagrams are lost for some seconds, nodes fall back to connections. Default: 0.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is below 0 or above 1.</exception>
     public double Loss

@@ -38,7 +38,7 @@ public static class OrderedNode
         {
             ClusterName = cluster,
             BindAddress = "127.0.0.1:0",
-            Profile = GossipProfile.Local,
+            Profile = Enum.Parse<GossipProfile>(Environment.GetEnvironmentVariable("GOSSIP_TEST_PROFILE") ?? nameof(GossipProfile.Local)),
             Tags = { Tag },
             Table = new TableOptions { Founding = seeds.Length == 0 ? TableFounding.Single : TableFounding.Never },
         };
@@ -70,6 +70,9 @@ public static class OrderedNode
             return default;
         }
 
+        async Task<string> PostAsync(Target target, string text) =>
+            (await node.Messages.SendAsync(target, new Note(text), new SendOptions { Delivery = Delivery.BestEffort })).ToString();
+
         async Task<string> ClearAsync()
         {
             await node.Table.DeleteAllAsync();
@@ -84,6 +87,9 @@ public static class OrderedNode
                 {
                     ["see"] => string.Join(' ', node.View.InState(MemberState.Alive).Select(member => $"{member.Id}:{string.Join(',', member.Tags)}")),
                     ["send", var tag, var text] => (await node.Messages.SendAsync(Target.Tag(tag), new Note(text))).ToString(),
+                    ["post", var id, var text] => await PostAsync(Target.Node(NodeId.Parse(id)), text),
+                    ["broadcast", var text] => await PostAsync(Target.All, text),
+                    ["streams"] => string.Join(' ', node.View.Members.Where(member => member.TcpOnly).Select(member => member.Id)),
                     ["heard"] => string.Join(' ', heard),
                     ["ask", var id, var text] => (await node.Messages.RequestAsync<Question, Answer>(NodeId.Parse(id), new Question(text))).Text,
                     ["publish", var topic, var text] => (await node.Topics.PublishAsync(topic, new Note(text))).Succeeded.ToString(),

@@ -31,7 +31,7 @@ internal sealed record EngineOptions
     /// <summary>Decides whether a new node with the given application version may join.</summary>
     public Predicate<string>? AcceptsApplicationVersion { get; init; }
 
-    public int MaxDatagramSize { get; init; } = 1400;
+    public int MaxDatagramSize { get; init; } = 1232;
 
     public int MaxMembers { get; init; } = 16 * 1024;
 

@@ -12,6 +12,7 @@ internal sealed class GossipEngine
     private readonly EngineContext _context;
     private readonly MembershipRules _rules;
     private readonly FailureDetector _detector;
+    private readonly DatagramPaths _paths;
     private readonly Reconnector _reconnector;
     private readonly Reaper _reaper;
     private readonly AntiEntropy _antiEntropy;
@@ -34,7 +35,8 @@ internal sealed class GossipEngine
         _context = new EngineContext(options, outbox);
         var schedule = new ProbeSchedule(_context);
         _rules = new MembershipRules(_context, schedule);
-        _detector = new FailureDetector(_context, _rules, schedule);
+        _paths = new DatagramPaths(_context, _rules, CatchUpWith);
+        _detector = new FailureDetector(_context, _rules, schedule, _paths);
         _antiEntropy = new AntiEntropy(_context);
         _facts = new FactsExchange(_context, _antiEntropy);
         _ownFacts = new OwnFacts(_context);
@@ -49,8 +51,8 @@ internal sealed class GossipEngine
         _leave = new LeaveProtocol(_context);
         _broadcasts = new Broadcasts(_context, _window, _repair, broadcastTiming);
         _contact = new ClientContact(_context, _antiEntropy);
-        _packets = new PacketHandler(_context, _rules, _detector, _antiEntropy, _facts, _join, _leave, _introduction, _broadcasts, _repair, _contact);
-        _rules.Revived = OnRevived;
+        _packets = new PacketHandler(_context, _rules, _detector, _paths, _antiEntropy, _facts, _join, _leave, _introduction, _broadcasts, _repair, _contact);
+        _rules.Revived = CatchUpWith;
         var self = _context.Table.TryAdd(options.Self, options.Endpoint, out _)!;
         self.Traits = options.Traits;
         self.Versions = options.Versions;
@@ -92,7 +94,7 @@ internal sealed class GossipEngine
             next = Math.Min(next, Math.Min(_reconnector.NextDeadline, _antiEntropy.NextDeadline));
             next = Math.Min(next, Math.Min(_facts.NextDeadline, _join.NextDeadline));
             next = Math.Min(next, Math.Min(_leave.NextDeadline, _reaper.NextDeadline));
-            next = Math.Min(next, _introduction.NextDeadline);
+            next = Math.Min(next, Math.Min(_introduction.NextDeadline, _paths.NextDeadline));
             return Math.Min(next, Math.Min(_repair.NextDeadline, _context.Rumours.NextDeadline));
         }
     }
@@ -113,6 +115,7 @@ internal sealed class GossipEngine
         }
 
         _detector.Start();
+        _paths.Start();
         _reconnector.Start();
         _antiEntropy.Start();
     }
@@ -130,6 +133,7 @@ internal sealed class GossipEngine
         _join.OnTick();
         _introduction.OnTick();
         _detector.OnTick();
+        _paths.OnTick();
         _rules.OnTick();
         _contact.OnTick();
         _reconnector.OnTick();
@@ -179,12 +183,19 @@ internal sealed class GossipEngine
     public void OnSendFailed(in Moment now)
     {
         _context.Now = now;
-        if (now.Ticks >= _nextSendFailurePenalty)
+        if (now.Ticks >= _nextSendFailurePenalty && !_paths.IsRetrying)
         {
             // A burst of errors counts once.
             _nextSendFailurePenalty = now.Ticks + Options.Timing.ProbeInterval.Ticks;
             _context.Awareness.Worsen();
         }
+    }
+
+    /// <summary>Handles users' datagrams that were sent to an endpoint. Checks that datagrams arrive there, unless that is known.</summary>
+    public void OnDatagramsUsed(in Moment now, in NodeEndpoint endpoint)
+    {
+        _context.Now = now;
+        _paths.OnUsed(endpoint);
     }
 
     /// <summary>Handles a broken connection to a member. Probes the member at once, and starts a view exchange, because frames may have been lost.</summary>
@@ -233,6 +244,7 @@ internal sealed class GossipEngine
         _introduction.Stop();
         _contact.Stop();
         _detector.Stop();
+        _paths.Stop();
         _reconnector.Stop();
         _reaper.Stop();
         _antiEntropy.Stop();
@@ -308,8 +320,8 @@ internal sealed class GossipEngine
         _repair.OnJoined(endpoint);
     }
 
-    /// <summary>Handles a dead member that is alive again. That member and this node may both have missed changes.</summary>
-    private void OnRevived(Member member)
+    /// <summary>Handles a member that is reached again, after it was dead or its datagrams were lost. Both nodes may have missed changes.</summary>
+    private void CatchUpWith(Member member)
     {
         _antiEntropy.OnGap(member.Endpoint);
         _repair.ScheduleRound();

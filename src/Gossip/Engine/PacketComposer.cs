@@ -59,10 +59,13 @@ internal sealed class PacketComposer(EngineContext context)
     }
 
     /// <summary>Sends a packet to a member without adding rumours. Uses a datagram unless the member accepts only streams.</summary>
-    public void SendTo(ref WireWriter writer, Member member)
+    public void SendTo(ref WireWriter writer, Member member) => SendTo(ref writer, member, member.StreamOnly ? TransmitPath.Stream : TransmitPath.Datagram);
+
+    /// <summary>Sends a packet to a member in a protocol version that the member can read.</summary>
+    public void SendTo(ref WireWriter writer, Member member, TransmitPath path)
     {
         writer.Overwrite(PacketHeader.VersionOffset, context.VersionFor(member));
-        Send(ref writer, member.StreamOnly ? TransmitPath.Stream : TransmitPath.Datagram, member.Endpoint);
+        Send(ref writer, path, member.Endpoint);
     }
 
     /// <summary>Sends a reply the same way that the request arrived: as a datagram, or on the request's connection.</summary>
@@ -87,12 +90,7 @@ internal sealed class PacketComposer(EngineContext context)
         Send(ref writer, TransmitPath.Datagram, source.Endpoint);
     }
 
-    /// <summary>Sends a frame to a member in a protocol version that the member can read.</summary>
-    public void SendFrame(ref WireWriter writer, Member member)
-    {
-        writer.Overwrite(PacketHeader.VersionOffset, context.VersionFor(member));
-        SendFrame(ref writer, member.Endpoint);
-    }
+    public void SendFrame(ref WireWriter writer, Member member) => SendTo(ref writer, member, TransmitPath.Stream);
 
     public void SendFrame(ref WireWriter writer, in NodeEndpoint to) => Send(ref writer, TransmitPath.Stream, to);
 

@@ -10,6 +10,7 @@ internal sealed class PacketHandler(
     EngineContext context,
     MembershipRules rules,
     FailureDetector detector,
+    DatagramPaths paths,
     AntiEntropy antiEntropy,
     FactsExchange facts,
     JoinProtocol join,
@@ -133,11 +134,7 @@ internal sealed class PacketHandler(
                 OnPing(ping, source, sender);
                 break;
             case MessageKind.Ack when ProbeMessage.TryRead(body, out var ack):
-                if (!leave.OnAck(ack) && !contact.OnAck(ack, header.Sender.Id) && !introduction.OnAck(ack))
-                {
-                    detector.OnAck(ack, header.Sender.Id);
-                }
-
+                OnAck(ack, header.Sender.Id, source, sender);
                 break;
             case MessageKind.PingRequest when ProbeMessage.TryRead(body, out var request):
                 detector.Relay.OnRequest(request, sender, source);
@@ -208,6 +205,22 @@ internal sealed class PacketHandler(
         if (statement.FactsVersion != 0 && context.Table.TryFind(statement.Subject.Id, out var member) && member.Instance == statement.Subject)
         {
             facts.OnVersionReported(member, statement.FactsVersion);
+        }
+    }
+
+    private void OnAck(in ProbeMessage ack, NodeId senderId, in PacketSource source, Member? sender)
+    {
+        if (!paths.OnAck(ack, source, sender) && !leave.OnAck(ack) && !contact.OnAck(ack, senderId) && !introduction.OnAck(ack))
+        {
+            detector.OnAck(ack, senderId);
+        }
+
+        if (source.IsStream && sender is { Suspicion: { } suspicion })
+        {
+            // A slow dial can outlast a probe. If datagrams are blocked, no rumour tells the member that it has to refute the suspicion.
+            var writer = context.Packets.BeginDatagram();
+            context.Rumours.WriteAccusation(ref writer, sender, suspicion.Accusers[0]);
+            context.Packets.Reply(ref writer, source, sender);
         }
     }
 

@@ -38,6 +38,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             Undeliverable = OnUndeliverable,
             Failed = OnPumpFailed,
         };
+        _transport.Targets = new DatagramTargets(time, Pump.OnDatagramsUsed);
         Joiner = new Joiner(Pump, _joins, setup.Resolver, () => Identity.Endpoint, time);
         Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, setup.Engine.IsClient ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
     }
@@ -222,6 +223,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         var view = ViewBuilder.Build(engine.Table, Views.Current.Version + 1);
         Views.Publish(view);
         _report.Members.OnViewChanged(view);
+        _report.Udp.OnViewChanged(view);
         foreach (var service in Services)
         {
             service.OnViewChanged(view);

@@ -41,6 +41,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink
 
     public SealCounters Counters { get; } = new();
 
+    /// <summary>Learns of each datagram before it is sealed.</summary>
+    public DatagramTargets? Targets { get; set; }
+
     public NodeEndpoint LocalEndpoint => _inner.LocalEndpoint;
 
     public bool StreamOnly => _inner.StreamOnly;
@@ -55,6 +58,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
 
     public bool TrySendDatagram(in NodeEndpoint to, ReadOnlySpan<byte> packet)
     {
+        Targets?.OnSending(to, packet);
         if (_keys.Ring.Primary is not { } key)
         {
             return _inner.TrySendDatagram(to, packet);
@@ -73,6 +77,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
 
     public bool TrySendDatagrams(in NodeEndpoint to, ReadOnlySpan<byte> packets, int size)
     {
+        Targets?.OnSending(to, packets);
         if (_keys.Ring.Primary is not { } key)
         {
             return _inner.TrySendDatagrams(to, packets, size);

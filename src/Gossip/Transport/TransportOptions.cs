@@ -27,8 +27,8 @@ internal sealed record TransportOptions
     /// <summary>Establishes accepted connections. Default: TCP.</summary>
     public Func<Socket, ILinkOpening> AcceptedLinkFactory { get; init; } = static socket => new AcceptedSocket(socket);
 
-    /// <summary>The largest datagram to send, in bytes. The default fits an Ethernet frame, with room for IPv6, UDP and tunnel headers.</summary>
-    public int MaxDatagramSize { get; init; } = 1400;
+    /// <summary>The largest datagram to send, in bytes. The default fits the smallest MTU of IPv6, which is 1280 (RFC 8200 §5).</summary>
+    public int MaxDatagramSize { get; init; } = 1232;
 
     /// <summary>The largest packet that can be sent or received in a frame, in bytes.</summary>
     public int MaxFrameSize { get; init; } = 4 * 1024 * 1024;

@@ -68,6 +68,8 @@ internal readonly record struct PacketHeader(byte Version, PacketKind Kind, byte
         BinaryPrimitives.WriteUInt64BigEndian(destination[GenerationOffset..], Sender.Generation);
     }
 
+    public static bool HasKind(ReadOnlySpan<byte> packet, PacketKind kind) => packet.Length >= Size && packet[KindOffset] == (byte)kind;
+
     public static void WriteKeyId(Span<byte> packet, byte keyId) => packet[KeyIdOffset] = keyId;
 
     public static byte ReadKeyId(ReadOnlySpan<byte> packet) => packet[KeyIdOffset];

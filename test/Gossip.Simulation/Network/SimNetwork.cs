@@ -23,6 +23,9 @@ internal sealed class SimNetwork(SimWorld world)
     /// <summary>Changes packets before they are sent, for planted bugs. An empty result drops the packet.</summary>
     public PacketTamper? Tamper { get; set; }
 
+    /// <summary>Decides whether a firewall drops a datagram from one node to another. Streams still work.</summary>
+    public Func<int, int, bool>? DropsDatagrams { get; set; }
+
     public static NodeEndpoint EndpointOf(int node) => NodeEndpoint.FromIpv4(FirstAddress + (uint)node, Port);
 
     /// <summary>Gets the node at an endpoint, or a negative number for other endpoints.</summary>
@@ -54,6 +57,7 @@ internal sealed class SimNetwork(SimWorld world)
 
     public void Heal()
     {
+        DropsDatagrams = null;
         Array.Clear(_troubles);
         Array.Clear(_sides);
         Array.Clear(_cuts);
@@ -102,7 +106,7 @@ internal sealed class SimNetwork(SimWorld world)
             return;
         }
 
-        if (Loses())
+        if (DropsDatagrams?.Invoke(from.Index, to) == true || Loses())
         {
             world.Counts.Count(Fault.Dropped);
             return;

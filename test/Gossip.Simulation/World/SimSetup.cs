@@ -19,6 +19,6 @@ internal sealed record SimSetup
     /// <summary>The time for which nodes keep broadcasts for members that missed them.</summary>
     public TimeSpan BroadcastWindow { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The Ethernet payload less the headers of IPv6 and UDP, and some room for tunnels: the engine's default.</summary>
-    public int MaxDatagramSize { get; init; } = 1400;
+    /// <summary>An MTU of 1280 less the headers of IPv6 and UDP: the engine's default.</summary>
+    public int MaxDatagramSize { get; init; } = 1232;
 }

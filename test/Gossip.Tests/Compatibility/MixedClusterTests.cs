@@ -8,7 +8,7 @@ namespace Gossip.Tests.Compatibility;
 
 /// <summary>Nodes of commit aaeff4e and of this version are one cluster: a running one can be upgraded node by node.</summary>
 [Long]
-public sealed class MixedClusterTests
+public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<ReleasedBuild>
 {
     private const string Released = "aaeff4e";
     private const string ReleasedTag = "released";
@@ -26,22 +26,61 @@ public sealed class MixedClusterTests
     [Fact]
     public async Task Released_and_current_nodes_share_messages_topics_and_the_table()
     {
-        using var source = await ReleasedSource.BuildAsync(Released);
+        var assembly = await source.GetAssemblyAsync(Released);
         foreach (var key in new[] { "", GossipKeys.Generate() })
         {
             await using var cluster = new LocalCluster();
-            await using var first = await ReleasedNode.StartAsync(source.Assembly, cluster.Name, key);
+            await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, key);
             ConcurrentQueue<string> heard = [];
             await SubscribeAsClientAsync(cluster, key, first);
             GossipNode[] ours = [await StartAsync(cluster, key, first.Address, heard), await StartAsync(cluster, key, first.Address, heard)];
-            await using var second = await ReleasedNode.StartAsync(source.Assembly, cluster.Name, key, LocalCluster.Address(ours[0]));
+            await using var second = await ReleasedNode.StartAsync(assembly, cluster.Name, key, LocalCluster.Address(ours[0]));
             await using var topic = await ours[0].Topics.SubscribeAsync<Note>("news.*", (note, _, _) => Hear(heard, note), cancellationToken: Token);
 
             await MeetAsync([first, second], ours);
             await TalkAsync(first, ours, heard);
             await VoteAsync([first, second], ours);
             await LockAsync(first, ours);
-            await SubscribeToManyAsync(source, cluster, key, first, ours[1]);
+            await SubscribeToManyAsync(assembly, cluster, key, first, ours[1]);
+        }
+    }
+
+    [Fact]
+    public async Task Released_node_follows_the_fallback_from_UDP() =>
+        await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await source.GetAssemblyAsync(Released));
+
+    [Fact(Explicit = true)]
+    public async Task Behind_a_firewall()
+    {
+        var assembly = NetworkNamespace.Enter();
+        Environment.SetEnvironmentVariable("GOSSIP_TEST_PROFILE", nameof(GossipProfile.Wan)); // so that it outlasts the stalls of a busy machine
+        await using var cluster = new LocalCluster();
+        await using var released = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
+        ConcurrentQueue<string> heard = [];
+        var ours = await StartAsync(cluster, "", released.Address, heard);
+        await MeetAsync([released], [ours]);
+        await PostAsync("before");
+
+        await NetworkNamespace.FilterAsync("--append INPUT --protocol udp --jump DROP");
+        await Awaiting.UntilAsync(async () => await released.DoAsync("streams") == $"{ours.Id}");
+        await PostAsync("during");
+
+        await NetworkNamespace.FilterAsync("--flush INPUT");
+        await Awaiting.UntilAsync(async () => await released.DoAsync("streams") == "");
+        await PostAsync("after");
+
+        // The broadcasts fit the released node's datagrams, and not ours.
+        async Task PostAsync(string text)
+        {
+            var large = text.PadRight(1200, '.');
+            await released.DoAsync($"post {ours.Id} {text}");
+            await released.DoAsync($"broadcast {large}");
+            await Awaiting.UntilAsync(() => heard.Contains(text) && heard.Contains(large));
+
+            var bestEffort = new SendOptions { Delivery = Delivery.BestEffort };
+            await ours.Messages.SendAsync(Target.Node(released.Id), new Note($"our-{text}"), bestEffort, Token);
+            await ours.Messages.SendAsync(Target.All, new Note($"our-{large}"), bestEffort, Token);
+            await Awaiting.UntilAsync(async () => (await released.DoAsync("heard")).Split(' ').Intersect([$"our-{text}", $"our-{large}"]).Count() == 2);
         }
     }
 
@@ -64,7 +103,7 @@ public sealed class MixedClusterTests
     }
 
     /// <summary>More subscriptions than a released node accepts. One such node is sent the wider patterns, and a later one fetches them.</summary>
-    private static async Task SubscribeToManyAsync(ReleasedSource source, LocalCluster cluster, string key, ReleasedNode present, GossipNode subscriber)
+    private static async Task SubscribeToManyAsync(string assembly, LocalCluster cluster, string key, ReleasedNode present, GossipNode subscriber)
     {
         ConcurrentQueue<string> heard = [];
         var patient = new SubscribeOptions { Timeout = TimeSpan.FromMinutes(1) };
@@ -72,7 +111,7 @@ public sealed class MixedClusterTests
         Assert.Equal("True", await present.DoAsync("publish many.2999 present"));
         Assert.Equal(["present"], heard);
 
-        await using var late = await ReleasedNode.StartAsync(source.Assembly, cluster.Name, key, LocalCluster.Address(subscriber));
+        await using var late = await ReleasedNode.StartAsync(assembly, cluster.Name, key, LocalCluster.Address(subscriber));
         await Awaiting.UntilAsync(async () => await late.DoAsync("publish many.1500 late") == "True" && heard.Contains("late"));
     }
 

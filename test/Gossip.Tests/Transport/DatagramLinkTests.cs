@@ -19,7 +19,7 @@ public sealed class DatagramLinkTests
         await using var one = LoopbackNode.Start(options => options with { BindEndpoint = NodeEndpoint.From(IPAddress.Parse(bind), 0) });
         await using var other = LoopbackNode.Start(options => options with { BindEndpoint = NodeEndpoint.From(IPAddress.Parse(dial), 0) });
         var dialled = NodeEndpoint.From(IPAddress.Parse(dial), one.Endpoint.Port);
-        var packet = FrameDecoderTests.RandomPacket(new Random(1), 1400);
+        var packet = FrameDecoderTests.RandomPacket(new Random(1), 1232);
 
         other.Transport.TrySendDatagram(dialled, packet);
         var (from, received) = await one.Sink.Datagrams.NextAsync();
@@ -31,7 +31,7 @@ public sealed class DatagramLinkTests
         Assert.Equal(dialled, from);
         Assert.Equal([1, 2, 3], received);
         Assert.Equal(1, one.Counters.DatagramsIn.Value);
-        Assert.Equal(1400, one.Counters.DatagramBytesIn.Value);
+        Assert.Equal(1232, one.Counters.DatagramBytesIn.Value);
         Assert.Equal(1, one.Counters.DatagramsOut.Value);
         Assert.Equal(3, one.Counters.DatagramBytesOut.Value);
         Assert.False(one.Sink.SendFailures.Reader.TryRead(out _));

@@ -66,7 +66,10 @@ public sealed record ClusterMember
     /// </summary>
     public string ApplicationVersion { get; init; } = "";
 
-    /// <summary>Whether the member receives no datagrams (see <see cref="GossipOptions.TcpOnly"/> and <see cref="GossipOptions.WebOnly"/>).</summary>
+    /// <summary>
+    /// Whether the member receives no datagrams from this node: because of its options (<see cref="GossipOptions.TcpOnly"/>,
+    /// <see cref="GossipOptions.WebOnly"/>), or for as long as UDP is blocked between the two.
+    /// </summary>
     public bool TcpOnly { get; init; }
 
     /// <summary>
@@ -85,6 +88,9 @@ public sealed record ClusterMember
 
     /// <summary>Whether the member has announced tags, metadata or a name, and none of them has arrived yet.</summary>
     internal bool AwaitsFacts { get; init; }
+
+    /// <summary>Whether the network makes the member <see cref="TcpOnly"/>, and not its options.</summary>
+    internal bool IsUdpBlocked { get; init; }
 
     internal WebAddress? Web { get; init; }
 

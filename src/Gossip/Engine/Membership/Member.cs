@@ -12,6 +12,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
 {
     private EncodedStatement _encoded;
     private MemberDigest _digest;
+    private DatagramPath _path = new();
 
     /// <summary>The member's index in the <see cref="MemberTable"/>. Other structures, such as queued rumours, refer to members by slot.</summary>
     public int Slot { get; } = slot;
@@ -32,6 +33,11 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     public ProtocolVersions Versions { get; set => Set(ref field, value); } = ProtocolVersions.First;
 
     public NodeFeatures Features { get; set => Set(ref field, value); }
+
+    /// <summary>This node's verdict on the datagrams between it and the member. For the local node, it is the verdict that new members start with.</summary>
+    public DatagramVerdict Datagrams { get; set => Set(ref field, value); }
+
+    public ref DatagramPath Path => ref _path;
 
     /// <summary>The tags and metadata of the member.</summary>
     public FactSet Facts { get; private set; } = new(factLimits);
@@ -83,7 +89,13 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// </summary>
     public bool IsClient => (Traits & MemberTraits.Client) != MemberTraits.None;
 
-    public bool StreamOnly => (Traits & MemberTraits.StreamOnly) != MemberTraits.None;
+    /// <summary>Whether packets to the member use a connection, because it announces that or because datagrams do not reach it.</summary>
+    public bool StreamOnly => (Traits & MemberTraits.StreamOnly) != MemberTraits.None || Datagrams != DatagramVerdict.Open;
+
+    /// <summary>Whether the network makes the member <see cref="StreamOnly"/>, and not its options.</summary>
+    public bool IsUdpBlocked => (Traits & MemberTraits.StreamOnly) == MemberTraits.None
+        ? Datagrams != DatagramVerdict.Open
+        : (Traits & MemberTraits.UdpBlocked) != MemberTraits.None;
 
     /// <summary>Begins a new generation of the node, and drops what was known about the previous one.</summary>
     public void BeginGeneration(NodeInstance instance)

@@ -17,6 +17,9 @@ internal enum MemberTraits
 
     /// <summary>The node is a client, not a member. It may send requests to members, but statements about it are never spread.</summary>
     Client = 4,
+
+    /// <summary>The member is <see cref="StreamOnly"/> only while its datagrams get no answers. It still answers pings by datagram.</summary>
+    UdpBlocked = 8,
 }
 
 /// <summary>

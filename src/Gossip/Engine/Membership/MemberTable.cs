@@ -130,7 +130,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
             _slots.Add(null);
         }
 
-        var member = new Member(slot, instance, factLimits, Sums) { Endpoint = endpoint };
+        var member = new Member(slot, instance, factLimits, Sums) { Endpoint = endpoint, Datagrams = this[LocalSlot]?.Datagrams ?? DatagramVerdict.Open };
         _slots[slot] = member;
         _index.Add(_index.Hash(instance.Id), slot);
         return member;

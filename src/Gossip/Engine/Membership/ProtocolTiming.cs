@@ -17,6 +17,12 @@ internal sealed record ProtocolTiming
     /// <summary>How much longer a probe waits for its helpers once the target's machine has refused a connection.</summary>
     public TimeSpan RefusalTimeout { get => field == default ? IndirectTimeout / RefusedDivisor : field; private init; }
 
+    /// <summary>
+    /// The time between two steps of a check for blocked datagrams (<see cref="DatagramPaths"/>). It is at least 200 ms, so that a check outlasts a burst of
+    /// losses.
+    /// </summary>
+    public TimeSpan PathCheckStep => TimeSpan.FromMilliseconds(Math.Max(200, ProbeTimeout.TotalMilliseconds / 3));
+
     /// <summary>The number of members that are asked to probe a member that did not answer (SWIM §3.1: k).</summary>
     public int IndirectProbes { get; init; } = 3;
 

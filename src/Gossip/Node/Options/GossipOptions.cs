@@ -14,7 +14,7 @@ public class GossipOptions
     /// <summary>The configuration section that hosts read: <c>Gossip</c>.</summary>
     public const string SectionName = "Gossip";
 
-    internal const int DefaultMaxDatagramSize = 1400;
+    internal const int DefaultMaxDatagramSize = 1232;
     internal const int DefaultMaxMembers = 16 * 1024;
     internal const int DefaultMaxMetadataBytes = 64 * 1024;
     internal const int DefaultStopSeconds = 10;
@@ -137,7 +137,8 @@ public class GossipOptions
     public GossipProfile Profile { get; set; } = GossipProfile.Lan;
 
     /// <summary>
-    /// Whether the node uses TCP only, without a UDP socket, for networks that block UDP. A cluster can mix nodes with and without this option. Default: false.
+    /// Whether the node uses TCP only, without a UDP socket. Without this option, a node finds out within seconds that UDP is blocked, and then uses TCP and
+    /// logs a warning. A cluster can mix nodes with and without this option. Default: false.
     /// </summary>
     public bool TcpOnly { get; set; }
 
@@ -162,8 +163,8 @@ public class GossipOptions
 
     /// <summary>
     /// A custom dialer that opens connections, for example through an overlay network. The node calls it for each outgoing connection, before trying the
-    /// built-in transports. A dialer carries no datagrams, so set <see cref="TcpOnly"/> or <see cref="WebOnly"/> on nodes that only the dialer can reach.
-    /// Default: null.
+    /// built-in transports. A dialer carries no datagrams. Nodes that only the dialer can reach fall back to its connections within seconds, or use them
+    /// from the start with <see cref="TcpOnly"/> or <see cref="WebOnly"/>. Default: null.
     /// </summary>
     [JsonIgnore]
     public IGossipDialer? Dialer { get; set; }
@@ -216,8 +217,8 @@ public class GossipOptions
     public IList<string> AllowedNetworks { get; } = [];
 
     /// <summary>
-    /// The maximum datagram size in bytes, from 576 to 65 507. Larger packets use TCP. Default: 1400, which fits the Ethernet MTU and leaves room for
-    /// tunnel headers.
+    /// The maximum datagram size in bytes, from 576 to 65 507. Larger packets use TCP. The size includes encryption. Default: 1232, which with the
+    /// headers of IPv6 and UDP fits an MTU of 1280, as many overlay networks have. Larger datagrams from other nodes are accepted.
     /// </summary>
     public int MaxDatagramSize { get; set; } = DefaultMaxDatagramSize;
 

@@ -170,6 +170,12 @@ internal static partial class GossipLog
             + "If that address belongs to a cluster node, add its network to AllowedNetworks on every node.")]
     public static partial void NetworkRefused(ILogger logger, string address, long count);
 
+    [LoggerMessage(56, LogLevel.Warning, "{Diagnosis}")]
+    public static partial void UdpBlocked(ILogger logger, string diagnosis);
+
+    [LoggerMessage(57, LogLevel.Information, "UDP works again, or the members that it did not reach are gone.")]
+    public static partial void UdpWorks(ILogger logger);
+
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]
     public static partial void RequestRefused(ILogger logger, string address, int status, string reason);
 }

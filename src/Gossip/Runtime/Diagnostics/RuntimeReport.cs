@@ -20,6 +20,8 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
 
     public MemberLog Members { get; } = new(logger);
 
+    public BlockedUdp Udp { get; } = new(logger);
+
     public void OnEngineEvent(in EngineEvent engineEvent, ClusterView view)
     {
         switch (engineEvent.Kind)

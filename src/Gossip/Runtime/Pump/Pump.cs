@@ -166,6 +166,8 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
 
     public void OnDatagramSendFailed(in NodeEndpoint to, Exception error) => Post(new PumpItem(PumpItemKind.SendFailed) { Endpoint = to });
 
+    public void OnDatagramsUsed(NodeEndpoint to) => Post(new PumpItem(PumpItemKind.DatagramsUsed) { Endpoint = to });
+
     public async ValueTask DisposeAsync()
     {
         await StopAsync().ConfigureAwait(false);
@@ -229,6 +231,9 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
                 break;
             case PumpItemKind.SendFailed:
                 _engine.OnSendFailed(now);
+                break;
+            case PumpItemKind.DatagramsUsed:
+                _engine.OnDatagramsUsed(now, item.Endpoint);
                 break;
             case PumpItemKind.Call:
                 item.Call!.Run(_engine, now);

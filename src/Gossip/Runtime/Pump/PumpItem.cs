@@ -18,6 +18,9 @@ internal enum PumpItemKind
     /// <summary>A connection was closed without an error.</summary>
     Closed,
     SendFailed,
+
+    /// <summary>Users' datagrams were sent to an endpoint.</summary>
+    DatagramsUsed,
     Call,
 }
 

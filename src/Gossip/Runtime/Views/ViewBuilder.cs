@@ -39,6 +39,7 @@ internal static class ViewBuilder
         State = member.State,
         Incarnation = member.Incarnation,
         TcpOnly = member.StreamOnly,
+        IsUdpBlocked = member.IsUdpBlocked,
         IsLocal = member.Slot == MemberTable.LocalSlot,
         Protocol = member.Versions,
         Features = FeatureNames.Of(member.Features),

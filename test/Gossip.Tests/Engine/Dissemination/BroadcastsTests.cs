@@ -74,13 +74,31 @@ public sealed class BroadcastsTests
         Assert.Contains(a.Take(), packet => TestPacket.Messages(packet.Bytes).Exists(message => message.Kind == MessageKind.Broadcast));
     }
 
-    private static void WriteBroadcast(ref WireWriter writer, char origin, ulong sequence)
+    [Theory]
+    [InlineData(0, @"^b \(stream\): broadcast$", @"^c \(stream\): broadcast$")]
+    [InlineData(30, "^b: .*broadcastoffer", "^c: .*broadcastoffer")]
+    public void Rumour_from_a_node_with_larger_datagrams_is_passed_on(int windowSeconds, params string[] expected)
+    {
+        const int LargestOfReleasedNodes = 1300;
+        var a = new EngineHarness(TestNodes.Options('a') with { BroadcastWindow = TimeSpan.FromSeconds(windowSeconds) });
+        a.Do((engine, now) => engine.Start(now, joining: false));
+        a.Hear('b', TestNodes.Says('b', MemberState.Alive));
+        a.Hear('c', TestNodes.Says('c', MemberState.Alive));
+        a.Receive('b', (ref WireWriter writer) => WriteBroadcast(ref writer, 'b', 1, LargestOfReleasedNodes));
+        a.Advance(a.Options.Timing.GossipInterval);
+
+        Assert.Equal(LargestOfReleasedNodes, a.Events.Single(item => item.Kind == EngineEventKind.BroadcastReceived).Payload.Length);
+        var sent = string.Join('\n', a.Take().Select(PacketText.Describe));
+        Assert.All(expected, pattern => Assert.Matches($"(?m){pattern}", sent));
+    }
+
+    private static void WriteBroadcast(ref WireWriter writer, char origin, ulong sequence, int size = 7)
     {
         var mark = writer.Begin((int)MessageKind.Broadcast);
         writer.Id(OriginField, TestNodes.Id(origin));
         writer.Number(GenerationField, 1);
         writer.Number(SequenceField, sequence);
-        writer.Bytes(PayloadField, "relayed"u8);
+        writer.Bytes(PayloadField, new byte[size]);
         writer.End(mark);
     }
 }

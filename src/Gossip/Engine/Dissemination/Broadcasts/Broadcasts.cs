@@ -155,7 +155,8 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         context.Outbox.Events.Add(new EngineEvent(EngineEventKind.BroadcastReceived) { Subject = instance, Payload = userPayload });
     }
 
-    private int MaxBodySize => window.IsEnabled ? BroadcastLimits.MaxBody : MaxPayload + Overhead;
+    /// <summary>Without a window, broadcasts arrive only as rumours. The sender's datagrams may be larger than this node's.</summary>
+    private int MaxBodySize => window.IsEnabled ? BroadcastLimits.MaxBody : ushort.MaxValue;
 
     /// <summary>Whether a broadcast fits an empty datagram. A rumour that does not fit would stay queued forever, and block later ones.</summary>
     private bool FitsRumour(int bodyLength) => PacketHeader.Size + RumourFraming + bodyLength <= context.Options.MaxDatagramSize;
@@ -199,6 +200,10 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
                 context.Rumours.SpreadBroadcast(origin.Id, sequence, body);
             }
         }
+        else if (!window.IsEnabled)
+        {
+            SendToNeighbours(body);
+        }
         else if (context.Rumours.HasRoomFor(OfferSize))
         {
             ReadOnlySpan<byte> one = [1];
@@ -206,6 +211,23 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
             var writer = new WireWriter(offer);
             BroadcastRange.WriteFields(ref writer, new BroadcastRange { Origin = origin, First = sequence, Held = one, Large = one });
             context.Rumours.SpreadOffer(origin.Id, sequence, writer.Written.ToArray());
+        }
+    }
+
+    /// <summary>
+    /// Passes on a rumour from a node with larger datagrams, which members cannot fetch because there is no window. It goes around the ring on connections.
+    /// </summary>
+    private void SendToNeighbours(byte[] body)
+    {
+        var (before, after) = Ring.Neighbours(context.Table);
+        foreach (var neighbour in (ReadOnlySpan<Member?>)[before, after == before ? null : after])
+        {
+            if (neighbour is not null)
+            {
+                var writer = context.Packets.BeginFrame(PacketHeader.Size + RumourFraming + body.Length);
+                writer.Bytes((int)MessageKind.Broadcast, body);
+                context.Packets.SendFrame(ref writer, neighbour);
+            }
         }
     }
 

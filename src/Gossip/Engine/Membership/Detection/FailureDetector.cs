@@ -21,6 +21,7 @@ internal sealed class FailureDetector
     private readonly EngineContext _context;
     private readonly MembershipRules _rules;
     private readonly ProbeSchedule _schedule;
+    private readonly DatagramPaths _paths;
     private readonly List<Probe> _probes = [];
     private readonly Stack<Probe> _pool = []; // a pool of finished probes, so that constant probing does not allocate
     private readonly List<Member> _helpers = [];
@@ -29,11 +30,12 @@ internal sealed class FailureDetector
     private ulong _sequence;
     private long _nextProbe = long.MaxValue;
 
-    public FailureDetector(EngineContext context, MembershipRules rules, ProbeSchedule schedule)
+    public FailureDetector(EngineContext context, MembershipRules rules, ProbeSchedule schedule, DatagramPaths paths)
     {
         _context = context;
         _rules = rules;
         _schedule = schedule;
+        _paths = paths;
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
         _isHelper = member =>
             member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _indirectTarget && !_helpers.Contains(member);
@@ -123,6 +125,10 @@ internal sealed class FailureDetector
             End(probe);
             _context.Options.ProbeCounters.OnAnswered(probe.Target, TimeSpan.FromTicks(_context.Now.Ticks - probe.Started));
             _context.Awareness.Improve();
+            if (probe.Target.Path.LastAnswer < probe.Started)
+            {
+                _paths.Check(probe.Target); // the member is running, but did not answer the datagram
+            }
         }
     }
 

@@ -48,8 +48,9 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
         _pending.Add(new Pending(sequence, request.Target.Id, request.Sequence, requester, source, deadline));
         var writer = context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = sequence, Target = request.Target }.Write(ref writer, MessageKind.Ping);
-        var path = (request.Traits & MemberTraits.StreamOnly) != MemberTraits.None ? TransmitPath.Stream : TransmitPath.Datagram;
-        context.Packets.Send(ref writer, path, request.Endpoint);
+        var byStream = (request.Traits & MemberTraits.StreamOnly) != MemberTraits.None
+            || (context.Table.TryFind(request.Target.Id, out var target) && target.Datagrams != DatagramVerdict.Open);
+        context.Packets.Send(ref writer, byStream ? TransmitPath.Stream : TransmitPath.Datagram, request.Endpoint);
     }
 
     /// <summary>Forwards a target's acknowledgement to the requester. Returns false if it is not for a relayed probe.</summary>
