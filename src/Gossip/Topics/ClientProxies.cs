@@ -30,6 +30,9 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
     private int _subscriptionCount;
     private bool _isExpiryCheckRunning;
 
+    /// <inheritdoc cref="TopicLimits.MaxClientSubscriptions"/>
+    public int MaxSubscriptions { get; init; } = TopicLimits.MaxClientSubscriptions;
+
     /// <summary>
     /// Handles a page of a client's subscriptions, or a renewal without changes. Replies with this member's position, and with the latest version that
     /// all members have confirmed. Refuses changes if this member has missed earlier ones. The client then sends its list.
@@ -92,7 +95,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
     private void Subscribe(TopicSubscription subscription)
     {
-        if (_subscriptionCount == TopicLimits.MaxClientSubscriptions)
+        if (_subscriptionCount == MaxSubscriptions)
         {
             throw new AnswerException(Answer.Refused($"this member already holds {_subscriptionCount} subscriptions for its clients"));
         }

@@ -100,6 +100,12 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         }
 
         Assert.Equal(["client.first", "client.second.a", "client.third.a"], heard);
+
+        var patient = new SubscribeOptions { Timeout = TimeSpan.FromMinutes(1) };
+        var padding = new string('x', 240); // so that the bytes exceed a page before the member's number of subscriptions is used up
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(i => client.Topics.SubscribeAsync<Note>($"many.{i}.{padding}", (note, _, _) => Hear(heard, note), patient, Token)));
+        Assert.Equal("True", await member.DoAsync($"publish many.299.{padding} covered"));
+        Assert.Contains("covered", heard);
     }
 
     /// <summary>More subscriptions than a released node accepts. One such node is sent the wider patterns, and a later one fetches them.</summary>

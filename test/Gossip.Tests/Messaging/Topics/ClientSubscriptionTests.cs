@@ -84,7 +84,7 @@ public sealed class ClientSubscriptionTests
     public async Task Refused_subscription_of_a_client_names_the_limit_of_the_member()
     {
         var own = await _cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => _member.Topics.SubscribeAsync($"own.{i}", static (_, _) => default, cancellationToken: Token))));
-        var error = await Assert.ThrowsAsync<SubscribeException>(() => SubscribeAsync("a"));
+        var error = await Assert.ThrowsAsync<SubscribeException>(() => SubscribeAsync("a", seconds: 30));
         Assert.Contains($"{_member.Self} refused: ", error.Message, StringComparison.Ordinal);
         Assert.Contains($"at most {GossipTopics.MaxSubscriptions} are allowed", error.Message, StringComparison.Ordinal);
         await _cluster.Run(own[0].DisposeAsync().AsTask());
@@ -108,14 +108,31 @@ public sealed class ClientSubscriptionTests
         await _cluster.Run(Task.Delay(ClientProxies.Lease * 2, _cluster.Clock, Token));
         await _cluster.Run(proxies.OnPageAsync(Request(ClientProxies.MaxClients, interests), isChanges: false).AsTask());
         Assert.Equal(1, local.Count);
-
-        MessageContext Request(int client, InterestPage page) => new() { Sender = new NodeInstance(new NodeId((UInt128)(client + 1000)), 1), Payload = InterestFormat.Encode(page) };
     }
 
-    private Task<IAsyncDisposable> SubscribeAsync(string pattern) => _cluster.Run(Subscribing(pattern));
+    [Fact]
+    public async Task Equal_subscriptions_of_two_clients_count_twice_towards_their_limit()
+    {
+        _member.HasDeafClients = true;
+        var local = new LocalSubscriptions();
+        var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), Token) { MaxSubscriptions = 3 };
+        var two = InterestPage.List(1, [new Interest("a", null), new Interest("b", null)]);
+        await SendAsync(1, two);
+        var error = await Assert.ThrowsAsync<AnswerException>(() => SendAsync(2, two));
+        Assert.Contains("3 subscriptions for its clients", error.Answer.Error, StringComparison.Ordinal);
+        await SendAsync(1, InterestPage.List(2, []));
+        await SendAsync(2, two);
+        Assert.Equal(2, local.Count);
 
-    private Task<IAsyncDisposable> Subscribing(string pattern) =>
-        _client.Topics.SubscribeAsync(pattern, static (_, _) => default, new SubscribeOptions { Timeout = TimeSpan.FromMinutes(5) }, Token);
+        Task SendAsync(int client, InterestPage page) => proxies.OnPageAsync(Request(client, page), isChanges: false).AsTask();
+    }
+
+    private static MessageContext Request(int client, InterestPage page) => new() { Sender = new NodeInstance(new NodeId((UInt128)(client + 1000)), 1), Payload = InterestFormat.Encode(page) };
+
+    private Task<IAsyncDisposable> SubscribeAsync(string pattern, int seconds = 300) => _cluster.Run(Subscribing(pattern, seconds));
+
+    private Task<IAsyncDisposable> Subscribing(string pattern, int seconds = 300) =>
+        _client.Topics.SubscribeAsync(pattern, static (_, _) => default, new SubscribeOptions { Timeout = TimeSpan.FromSeconds(seconds) }, Token);
 
     /// <summary>Publishes to each topic, and returns the numbers of subscribers that handled it.</summary>
     private async Task<string> PublishAsync(params string[] topics)

@@ -3,6 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Nodes with subscriptions of many pages. The clock stands still, so no retry adds bytes.</summary>
+[Slow]
 public sealed class ManySubscriptionsTests
 {
     private const int Many = 10_000;
@@ -50,6 +51,22 @@ public sealed class ManySubscriptionsTests
         var late = _cluster.Add([]);
         Assert.Equal("1 1 0", await PublishAsync(late, Many - 1, 0, Many));
         Assert.InRange(_bytes, Many, Many * BytesEach);
+    }
+
+    [Fact]
+    public async Task First_publication_waits_longer_than_a_second_while_pages_arrive()
+    {
+        await SubscribeAsync(_first, 0, Many);
+        var late = _cluster.Add([]);
+        var options = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
+        var publishing = late.Topics.PublishAsync(TopicOf(Many - 1), TestCluster.Type, MessagePayload.Empty, options, Token).AsTask();
+        for (var page = 1; page <= 8; page++)
+        {
+            await _cluster.RunUntil(() => Interlocked.Read(ref _bytes) > page * 1024 * 15);
+            _cluster.Clock.Advance(TimeSpan.FromMilliseconds(200));
+        }
+
+        Assert.Single((await _cluster.Run(publishing)).Targets);
     }
 
     [Fact]
