@@ -26,7 +26,7 @@ groups:
         annotations:
           summary: The {{ $labels.gossip_register }} register has fewer serving voters than seats. Repair the node, add another one, or remove the voter.
       - alert: GossipMessagesFail
-        expr: sum(rate(messaging_client_operation_duration_seconds_count{error_type!=""}[5m])) / sum(rate(messaging_client_operation_duration_seconds_count[5m])) > 0.5
+        expr: sum(rate(messaging_client_operation_duration_seconds_count{error_type!=""}[5m])) / sum(rate(messaging_client_sent_messages_total[5m])) > 0.5
         for: 5m
         annotations:
           summary: More than half of the messages fail. The label error_type has the reason.

@@ -12,10 +12,10 @@ namespace Gossip.Tests;
 /// <summary>A running node as one feature sees it, without a network. A test sets or overrides what its feature needs.</summary>
 internal class StubContext : INodeContext, INodeHooks
 {
-    public StubContext()
+    public StubContext(Meter? heard = null)
     {
-        Meter = new NodeMeter(new Meter("Unheard"));
-        Meter.Dispose(); // so that no listener finds its instruments, and they do not keep the test's objects alive
+        using var unheard = new Meter("Unheard"); // disposed, so that no listener finds its instruments, and they do not keep the test's objects alive
+        Meter = new NodeMeter(heard ?? unheard);
     }
 
     public GossipNodeState State => GossipNodeState.Running;

@@ -30,7 +30,7 @@ public sealed partial class GossipMessaging
     /// Receives a message and its sender. The handler must return within microseconds and never block, because it delays everything else on its connection. If
     /// it throws, or the message cannot be read as <typeparamref name="T"/>, the sender of a reliable message gets <see cref="SendOutcome.Failed"/>.
     /// </param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
+    /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <remarks>
     /// Calls for different senders can run at the same time, so state that they share needs a lock or atomic operations. Best-effort messages are handled on a
     /// pool thread, so their calls can overlap with calls for the same sender's reliable messages. Some reliable messages are handled on a pool thread, too,
@@ -57,7 +57,7 @@ public sealed partial class GossipMessaging
     /// must return within microseconds and never block, because it delays everything else on its connection. If it throws, the sender of a reliable message
     /// gets <see cref="SendOutcome.Failed"/>.
     /// </param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
+    /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <remarks><inheritdoc cref="HandleInline{T}(Action{T, NodeInstance})" path="/remarks/node()"/></remarks>
     /// <exception cref="MessageTypeException">The type number is out of range, or already has a message handler.</exception>
     [EditorBrowsable(EditorBrowsableState.Advanced)]
@@ -117,7 +117,7 @@ public sealed partial class GossipMessaging
         return Service.Pipeline.Add(middleware);
     }
 
-    private static ValueTask<MessagePayload> WithoutReply(ValueTask running)
+    internal static ValueTask<MessagePayload> WithoutReply(ValueTask running)
     {
         if (!running.IsCompletedSuccessfully)
         {

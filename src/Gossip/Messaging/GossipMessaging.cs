@@ -16,10 +16,10 @@ public sealed partial class GossipMessaging : IGossipMessaging
     private readonly MessageTypeRegistry _types;
     private readonly OutboundCalls _calls;
 
-    internal GossipMessaging(INodeContext host, MessageTypeRegistry types, MessagingOptions options)
+    internal GossipMessaging(INodeContext host, MessageTypeRegistry types, MessagingOptions options, TimeSpan stopTimeout)
     {
         _types = types;
-        Service = new MessagingService(host, types, options);
+        Service = new MessagingService(host, types, options, stopTimeout);
         _calls = new OutboundCalls(host, Service);
     }
 

@@ -23,7 +23,7 @@ internal static class GossipTracing
     public static bool HasListeners => Source.HasListeners();
 
     /// <summary>Starts the span of a send or request. Returns null without a listener.</summary>
-    public static Activity? StartSend(string name, int type, ActivityKind kind) => AddTags(Source.StartActivity(name, kind), type);
+    public static Activity? StartSend(string name, int type, string? topic, ActivityKind kind) => AddTags(Source.StartActivity(name, kind), type, topic);
 
     /// <summary>Marks a span as failed when the outcome of its message is a failure.</summary>
     public static void SetOutcome(Activity? activity, SendOutcome outcome, string? error)
@@ -36,6 +36,20 @@ internal static class GossipTracing
 
     /// <summary>Marks a span as failed by an exception.</summary>
     public static void Fail(Activity? activity, Exception error) => Fail(activity, error.GetType().FullName, error.Message);
+
+    /// <summary>Marks the span of a call as failed. An exception that reports the outcome of a request is named as that outcome, as for a message.</summary>
+    public static void FailCall(Activity? activity, Exception error) => Fail(
+        activity,
+        error switch
+        {
+            NoHandlerException => nameof(SendOutcome.NoHandler),
+            RemoteHandlerException => nameof(SendOutcome.Failed),
+            RequestRefusedException or UnknownEncodingException => nameof(SendOutcome.Refused),
+            RequestTimeoutException => nameof(SendOutcome.TimedOut),
+            MemberUnreachableException => nameof(SendOutcome.Unreachable),
+            _ => error.GetType().FullName,
+        },
+        error.Message);
 
     /// <summary>Adds the trace context and the baggage of a span to the headers, as far as the header limits allow.</summary>
     public static IReadOnlyDictionary<string, string>? Inject(Activity? activity, IReadOnlyDictionary<string, string>? headers)
@@ -84,7 +98,8 @@ internal static class GossipTracing
         propagator.ExtractTraceIdAndState(context.Headers, GetHeader, out var parent, out var state);
         _ = ActivityContext.TryParse(parent, state, isRemote: true, out var parentContext);
         var kind = context.Verb == MessageVerb.Request ? ActivityKind.Server : ActivityKind.Consumer;
-        var activity = AddTags(Source.StartActivity("gossip.handle", kind, parentContext), context.Type)?.SetTag("gossip.sender", context.Sender.ToKey());
+        var activity = AddTags(Source.StartActivity("gossip.handle", kind, parentContext), context.Type, context.Topic)
+            ?.SetTag("gossip.sender", context.Sender.ToKey());
         if (activity is not null)
         {
             foreach (var (key, value) in propagator.ExtractBaggage(context.Headers, GetHeader) ?? [])
@@ -109,10 +124,11 @@ internal static class GossipTracing
         ((IReadOnlyDictionary<string, string>)carrier!).TryGetValue(key, out value);
     }
 
-    private static Activity? AddTags(Activity? activity, int type) => activity?
+    private static Activity? AddTags(Activity? activity, int type, string? topic) => activity?
         .SetTag("messaging.system", "gossip")
         .SetTag("messaging.operation.name", activity.OperationName[NamePrefix.Length..])
-        .SetTag("gossip.message.type", type);
+        .SetTag(MessagingInstruments.TypeTag, type)
+        .SetTag(MessagingInstruments.TopicTag, topic);
 
     private static void Fail(Activity? activity, string? type, string? description) =>
         activity?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, description);

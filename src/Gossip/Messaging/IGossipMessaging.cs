@@ -116,7 +116,7 @@ public interface IGossipMessaging
     /// be read as <typeparamref name="T"/>, the sender of a reliable message gets <see cref="SendOutcome.Failed"/>.
     /// </param>
     /// <param name="options">The concurrency and order of the handler. Default: many messages at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
+    /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <exception cref="MessageTypeException">The type is not registered, or already has a message handler.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable Handle<T>(Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
@@ -128,7 +128,7 @@ public interface IGossipMessaging
     /// reliable message gets <see cref="SendOutcome.Failed"/>.
     /// </param>
     /// <param name="options">The concurrency and order of the handler. Default: many messages at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
+    /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <exception cref="MessageTypeException">The type number is out of range, or already has a message handler.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
@@ -141,7 +141,7 @@ public interface IGossipMessaging
     /// the node stops. If the handler throws, the sender gets a <see cref="RemoteHandlerException"/>.
     /// </param>
     /// <param name="options">The concurrency and order of the handler. Default: many requests at the same time, in no order.</param>
-    /// <returns>A registration that removes the handler when it is disposed. Calls that have already started run to completion.</returns>
+    /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <exception cref="MessageTypeException">A type is not registered, or the type of the request already has a request handler.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable HandleRequest<TRequest, TReply>(Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null);

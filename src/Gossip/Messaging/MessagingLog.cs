@@ -36,4 +36,11 @@ internal static partial class MessagingLog
 
     [LoggerMessage(408, LogLevel.Warning, "Could not announce compressors. Until the next membership change, this node gets Brotli or uncompressed data.")]
     public static partial void CompressionUntold(this ILogger logger, Exception exception);
+
+    [LoggerMessage(
+        409,
+        LogLevel.Warning,
+        "The handler of {Handler} was disposed, but a call of it is still running after {Timeout}. The disposal no longer waits for it. "
+            + "Let the handler end sooner, or raise GossipOptions.StopTimeout.")]
+    public static partial void DisposalTimedOut(this ILogger logger, string handler, TimeSpan timeout);
 }

@@ -28,16 +28,16 @@ internal sealed class MessagingService : INodeService
     private readonly PartStore _parts;
     private readonly Relay _relay;
     private readonly BackgroundWorkTracker _backgroundWork = new();
-    private readonly List<IMessagingGuest> _guests = [];
+    private readonly List<Func<CancellationToken, Task>> _lastWords = [];
     private volatile bool _stopping;
     private volatile bool _stopped;
 
-    public MessagingService(INodeContext host, MessageTypeRegistry types, MessagingOptions options)
+    public MessagingService(INodeContext host, MessageTypeRegistry types, MessagingOptions options, TimeSpan stopTimeout)
     {
         options.Validate();
         _host = host;
         Types = types;
-        Counters = new MessagingCounters { Instruments = new MessagingInstruments(host, types) };
+        Instruments = new MessagingInstruments(host, types);
         var transmitter = new EnvelopeTransmitter(host);
         var compression = new PayloadCompression(options);
         var formats = new PayloadFormats(types, compression);
@@ -51,11 +51,13 @@ internal sealed class MessagingService : INodeService
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
         Sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
-        _invocation = new HandlerInvocation(host, Handlers, Pipeline, compression, Sender.Parts, maxMessageSize, stopped, Counters);
+        _invocation = new HandlerInvocation(host, Pipeline, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
         _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
-        _intake = new MessageIntake(host, types, Handlers, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
+        Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout);
+        Handlers = new HandlerTable(Queue);
+        Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
+        _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
@@ -76,13 +78,17 @@ internal sealed class MessagingService : INodeService
     /// <summary>The middleware for everything that the node sends.</summary>
     public OutboundPipeline Outbound { get; } = new();
 
-    public HandlerTable Handlers { get; } = new();
+    public HandlerTable Handlers { get; }
+
+    public HandlerQueue Queue { get; }
 
     public MessageTypeRegistry Types { get; }
 
     public TimeProvider Time => _host.TimeProvider;
 
-    public MessagingCounters Counters { get; }
+    public MessagingCounters Counters { get; } = new();
+
+    public MessagingInstruments Instruments { get; }
 
     /// <summary>The number of sent requests and reliable messages that await their outcome. A message to several targets counts once for each target.</summary>
     public int InFlight => _lanes.Count + _legacySender.Count;
@@ -101,6 +107,10 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>The number of received messages that are waiting for their handler.</summary>
     public int WaitingMessages => _dispatcher.Waiting;
+
+    /// <summary>The number of waiting messages of each type. All publications count as one type.</summary>
+    public IEnumerable<(int Type, int Waiting)> WaitingByType =>
+        Handlers.Waiting.Append((MessageTypeNumber.Publication, Math.Max(0, WaitingMessages - Handlers.Waiting.Sum(static handler => handler.Waiting))));
 
     /// <summary>Finds a member by its id and generation. Returns null for a client and for any other generation.</summary>
     public ClusterMember? FindMember(NodeInstance instance) => _host.View.Find(instance.Id) is { } member && member.Instance == instance ? member : null;
@@ -195,8 +205,8 @@ internal sealed class MessagingService : INodeService
         }
     }
 
-    /// <summary>Lets a feature stop in step with messaging. Called before the node starts.</summary>
-    public void AddGuest(IMessagingGuest guest) => _guests.Add(guest);
+    /// <summary>Lets a feature send its last requests when the node stops, while answers are still accepted. Called before the node starts.</summary>
+    public void BeforeStop(Func<CancellationToken, Task> send) => _lastWords.Add(send);
 
     /// <summary>
     /// Sends one of the library's own requests, and retries until the member answers or the timeout expires. The request bypasses the middleware, which is
@@ -217,7 +227,6 @@ internal sealed class MessagingService : INodeService
         if (HandlerSlot.Current is { } slot)
         {
             _dispatcher.Exclude(slot);
-            _guests.ForEach(guest => guest.Exclude(slot));
         }
     }
 
@@ -228,14 +237,13 @@ internal sealed class MessagingService : INodeService
     public async Task DrainAsync(CancellationToken deadline)
     {
         _stopping = true;
-        await Task.WhenAll(_guests.Select(guest => guest.WithdrawAsync(deadline))).ConfigureAwait(false);
+        await Task.WhenAll(_lastWords.Select(send => send(deadline))).ConfigureAwait(false);
         _intake.BeginStop();
         _legacyReceiver.RefuseHeld();
         try
         {
             await _lanes.WhenReadersFinished().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
-            var guests = Task.WhenAll(_guests.Select(static guest => guest.WhenIdle()));
-            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle(), guests).WaitAsync(deadline).ConfigureAwait(false);
+            await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle()).WaitAsync(deadline).ConfigureAwait(false);
             await _backgroundWork.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
@@ -243,11 +251,10 @@ internal sealed class MessagingService : INodeService
             _host.Logger.DrainTimedOut(_dispatcher.Running, InFlight);
         }
 
-        _guests.ForEach(static guest => guest.Close());
         foreach (var message in _libraryDispatcher.Close().Concat(_dispatcher.Close()))
         {
             _invocation.Finish(message, Answer.Refused(Refusal.Stopping));
-            message.Answers?.Send(mayDefer: false);
+            message.Answers?.Outlet?.Send(mayDefer: false);
         }
 
         _lanes.SendRemaining();

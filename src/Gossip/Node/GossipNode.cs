@@ -51,7 +51,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Gate = new NetworkGate(options.AllowedNetworks, Time, Logger);
         _context.Meter.Counter(
             "gossip.network.refused", "{item}", "Datagrams and connections refused because their source is outside AllowedNetworks.", () => Gate.Refused);
-        Messages = new GossipMessaging(_context, options.MessageTypes, options.Messaging);
+        Messages = new GossipMessaging(_context, options.MessageTypes, options.Messaging, options.StopTimeout);
         Topics = new GossipTopics(_context, Messages.Service, options.Messaging);
         Streams = new GossipStreams(_context, options.Streaming, Messages.Service);
         Locks = new GossipLocks(_context, GetCoordinationAsync);

@@ -197,17 +197,14 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
     }
 }
 
-/// <summary>Forwards publications to a client.</summary>
-internal sealed class ForwardingConsumer(MessageSender sender, NodeInstance client, string? group) : ITopicConsumer
+/// <summary>Forwards publications to a client, in the order of each publisher. It does not wait for one to be handled before it sends the next.</summary>
+internal sealed class ForwardingConsumer : TopicConsumer
 {
-    public bool TryReserve(int size) => true;
+    public ForwardingConsumer(MessageSender sender, NodeInstance client, string? group)
+        : base($"client {client.ToKey()}", (context, token) => ForwardAsync(sender, client, group, context, token), InOrder) => OrdersOnlyStart = true;
 
-    public void Release(int size)
-    {
-        // Nothing was reserved.
-    }
-
-    public async ValueTask<MessagePayload> HandleAsync(MessageContext context, CancellationToken cancellationToken)
+    private static async ValueTask<MessagePayload> ForwardAsync(
+        MessageSender sender, NodeInstance client, string? group, MessageContext context, CancellationToken cancellationToken)
     {
         if (context.Sender == client && group is null)
         {

@@ -8,7 +8,7 @@ using Gossip.Topics;
 namespace Gossip;
 
 /// <inheritdoc cref="IGossipTopics"/>
-public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
+public sealed class GossipTopics : IGossipTopics, INodeService
 {
     /// <summary>
     /// The maximum number of distinct subscriptions on one node: 131 072. Subscriptions with the same pattern and queue group count as one.
@@ -24,8 +24,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
     private readonly InterestAnnouncer _announcer;
     private readonly ClientSubscriptions _clientSubscriptions;
     private readonly ViewFollower _viewFollower;
-    private readonly LocalPublications _localPublications;
+    private readonly TopicDelivery _delivery;
     private readonly TopicPublisher _publisher;
+    private readonly PublicationPath _publications;
     private readonly CancellationToken _stopped;
 
     internal GossipTopics(INodeContext host, MessagingService messages, MessagingOptions options)
@@ -36,18 +37,16 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
         _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _stopped);
         _viewFollower = new ViewFollower(_host, Refresh, _stopped);
         var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
-        var delivery = new TopicDelivery(_host, _local, _types, messages.Pipeline, messages.Counters, Counters, sender =>
-            _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
-        _localPublications = new LocalPublications(_host, delivery, _options, _stopped);
-        _publisher = new TopicPublisher(_host, messages.Sender, _local, _localPublications, _tracker, _types, Counters);
+        _delivery = new TopicDelivery(_host, messages, _local, sender => _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
+        _publisher = new TopicPublisher(_host, messages.Sender, _local, _delivery, _tracker, Counters);
+        _publications = new PublicationPath(_host, messages, _publisher, _tracker);
         messages.Handlers.Add(TopicMessage.Interests, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: false)));
         messages.Handlers.Add(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: true)));
         messages.Handlers.Add(TopicMessage.GetInterests, MessageVerb.Request, (context, _) => new(_announcer.OnRequest(context)));
         messages.Handlers.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: false));
         messages.Handlers.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: true));
-        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, delivery.OnMessageAsync);
-        messages.AddGuest(this);
-        Counters.Register(host.Meter, this, messages.Counters.Instruments!);
+        messages.BeforeStop(_clientSubscriptions.WithdrawAllAsync); // a member needs no withdrawal, because gossip announces that it leaves
+        Counters.Register(host.Meter, this, messages);
     }
 
     internal TopicCounters Counters { get; } = new();
@@ -72,7 +71,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return await AddAsync(pattern, new HandlingConsumer(handler), SubscribeOptions.Checked(options), cancellationToken).ConfigureAwait(false);
+        options = SubscribeOptions.Checked(options);
+        var consumer = new TopicConsumer(pattern, (context, token) => GossipMessaging.WithoutReply(handler(context, token)), options.ForHandler);
+        return await AddAsync(pattern, consumer, options, cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -108,7 +109,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
     public async Task<TopicInbox> OpenInboxAsync(string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options = SubscribeOptions.Checked(options);
-        var inbox = new TopicInbox(options.InboxCapacity, _options.HandlerBytes, _stopped);
+        var inbox = new TopicInbox(pattern, options.InboxCapacity, _options.HandlerBytes, _stopped);
         try
         {
             inbox.Attach(await AddAsync(pattern, inbox.Messages, options, cancellationToken).ConfigureAwait(false));
@@ -135,84 +136,12 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
         TopicSyntax.ThrowIfInvalidTopic(topic);
         MessageTypeNumber.Checked(type);
         _messages.ThrowIfStopping();
-        options ??= SendOptions.Default;
-        return _messages.Counters.Instruments is { IsEnabled: true } instruments
-            ? PublishMeasuredAsync(instruments, topic, type, payload, options, cancellationToken)
-            : PublishUnmeasuredAsync(topic, type, payload, options, cancellationToken);
+        return _publications.RunAsync(new(Target.All, topic, type, payload, options ?? SendOptions.Default), cancellationToken);
     }
 
     void INodeService.OnViewChanged(ClusterView view) => _viewFollower.OnViewChanged();
 
-    void IMessagingGuest.Exclude(HandlerSlot slot) => _localPublications.Exclude(slot);
-
-    /// <summary>Withdraws the subscriptions of a client before it stops. A member needs no withdrawal, because gossip announces that it leaves.</summary>
-    Task IMessagingGuest.WithdrawAsync(CancellationToken deadline) => _clientSubscriptions.WithdrawAllAsync(deadline);
-
-    Task IMessagingGuest.WhenIdle() => _localPublications.WhenIdle();
-
-    void IMessagingGuest.Close() => _localPublications.Close();
-
-    private ValueTask<PublishResult> PublishUnmeasuredAsync(
-        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) => _messages.Outbound.IsEmpty
-        ? PublishCoreAsync(topic, type, payload, options, cancellationToken)
-        : PublishWithMiddlewareAsync(topic, type, payload, options, cancellationToken);
-
-    private ValueTask<PublishResult> PublishMeasuredAsync(
-        MessagingInstruments instruments, string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        return instruments.MeasureAsync(
-            () => PublishUnmeasuredAsync(topic, type, payload, options, cancellationToken), ErrorOf, "publish", type, payload.Size, topic);
-
-        static string? ErrorOf(PublishResult result) => result.Succeeded ? null : result.Targets.First(static target => !target.Succeeded).Outcome.ToString();
-    }
-
-    private async ValueTask<PublishResult> PublishWithMiddlewareAsync(
-        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        var message = new OutboundMessage
-        {
-            Target = Target.All,
-            Topic = topic,
-            Type = type,
-            Verb = MessageVerb.Message,
-            Payload = payload,
-            Headers = options.Headers,
-            Delivery = options.Delivery,
-            Timeout = options.Timeout,
-        };
-        var result = await _messages.Outbound.RunAsync(message, SendAsync, cancellationToken).ConfigureAwait(false);
-        return result.Published
-            ?? throw new InvalidOperationException(
-                "An outbound middleware returned no PublishResult for a publication. Return the result of next, or an OutboundResult with a PublishResult.");
-
-        async ValueTask<OutboundResult> SendAsync(OutboundMessage message, CancellationToken token)
-        {
-            var finalTopic = message.Topic ?? topic;
-            TopicSyntax.ThrowIfInvalidTopic(finalTopic);
-            return new(await PublishCoreAsync(
-                finalTopic,
-                MessageTypeNumber.Checked(message.Type),
-                message.Payload,
-                options with { Headers = message.Headers, Delivery = message.Delivery, Timeout = message.Timeout },
-                token).ConfigureAwait(false));
-        }
-    }
-
-    private ValueTask<PublishResult> PublishCoreAsync(
-        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
-        _host.Hooks.Wants(typeof(TopicPublished))
-            ? PublishAndReportAsync(topic, type, payload, options, cancellationToken)
-            : _publisher.PublishAsync(topic, type, payload, options, cancellationToken);
-
-    private async ValueTask<PublishResult> PublishAndReportAsync(
-        string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        var result = await _publisher.PublishAsync(topic, type, payload, options, cancellationToken).ConfigureAwait(false);
-        _host.Hooks.Publish(new TopicPublished(topic, type, payload.Size, result));
-        return result;
-    }
-
-    private async Task<TopicSubscription> AddAsync(string pattern, ITopicConsumer consumer, SubscribeOptions options, CancellationToken cancellationToken)
+    private async Task<TopicSubscription> AddAsync(string pattern, TopicConsumer consumer, SubscribeOptions options, CancellationToken cancellationToken)
     {
         TopicSyntax.ThrowIfInvalidPattern(pattern);
         _messages.ThrowIfStopping();
@@ -239,6 +168,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
         catch
         {
             _local.Remove(subscription);
+            _ = _delivery.CloseAsync(subscription);
             _ = GossipVersionBestEffortAsync();
             throw;
         }
@@ -267,6 +197,11 @@ public sealed class GossipTopics : IGossipTopics, INodeService, IMessagingGuest
     {
         var version = _local.Remove(subscription);
         _host.Hooks.Publish(new TopicUnsubscribed(subscription.Interest.Pattern, subscription.Interest.Group));
+        await Task.WhenAll(_delivery.CloseAsync(subscription), AnnounceRemovalAsync(version, timeout)).ConfigureAwait(false);
+    }
+
+    private async Task AnnounceRemovalAsync(ulong version, TimeSpan timeout)
+    {
         try
         {
             _messages.ThrowIfStopping();

@@ -36,8 +36,8 @@ public interface IGossipTopics
     /// <param name="options">The queue group and the timeout. Default: no group, 5 seconds.</param>
     /// <param name="cancellationToken">Cancels this call and withdraws the subscription. It has no effect after the call has completed.</param>
     /// <returns>
-    /// A registration that ends the subscription when it is disposed. The handler then gets no further publications. Disposal completes when the
-    /// members have confirmed the removal, or after <see cref="SubscribeOptions.Timeout"/>.
+    /// A registration that ends the subscription when it is disposed. The handler then gets no further publications. Disposal waits for the
+    /// handler's running calls, at most for <c>StopTimeout</c>, and for the members to confirm it, at most for <see cref="SubscribeOptions.Timeout"/>.
     /// </returns>
     /// <exception cref="TopicException">The pattern is not valid. The message gives the error and its position.</exception>
     /// <exception cref="ArgumentException">An option is out of range.</exception>

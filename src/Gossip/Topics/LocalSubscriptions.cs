@@ -12,7 +12,6 @@ internal sealed class LocalSubscriptions
     private readonly TopicTrie<TopicSubscription> _trie = new();
     private readonly InterestSet _interests = new();
     private readonly HashSet<TopicSubscription> _all = [];
-    private uint _roundRobinIndex;
 
     /// <summary>Rises with every change that can alter what a topic matches. It can be read without the lock.</summary>
     public long Changes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
@@ -122,73 +121,7 @@ internal sealed class LocalSubscriptions
         }
     }
 
-    /// <summary>
-    /// Chooses the subscriptions that receive a publication: every match without a queue group, and one match in each queue group that the publisher
-    /// assigned to this node. If an assigned group has no subscription with free capacity here, nothing is chosen, and the publisher tries other
-    /// nodes.
-    /// </summary>
-    /// <param name="publication">The publication, with the queue groups that the publisher assigned to this node.</param>
-    /// <param name="chosen">The chosen subscriptions. Each has reserved a slot for the publication.</param>
-    /// <param name="fullCount">The number of subscriptions without a queue group that were skipped because their inbox is full.</param>
-    /// <returns>Null on success. Otherwise the reason why an assigned group cannot take the publication; no slot stays reserved in that case.</returns>
-    public Answer? Choose(in Publication publication, out List<TopicSubscription> chosen, out int fullCount)
-    {
-        chosen = [];
-        fullCount = 0;
-        var found = Match(publication.Topic);
-        var size = publication.Payload.Size;
-        foreach (var assignment in publication.GroupRecipients)
-        {
-            var candidates = found.FindAll(subscription => subscription.Interest.Group == assignment.Group);
-            if (TryReserveOne(candidates, size) is { } reserved)
-            {
-                chosen.Add(reserved);
-                continue;
-            }
-
-            chosen.ForEach(reserved => reserved.Consumer.Release(size));
-            chosen.Clear();
-            return candidates.Count == 0
-                ? new Answer(SendOutcome.NoHandler, $"this node has no subscription in queue group '{assignment.Group}' for '{publication.Topic}'")
-                : Answer.Refused(TopicInbox.FullReason);
-        }
-
-        if (!publication.GroupsOnly)
-        {
-            foreach (var subscription in found
-                .FindAll(static subscription => subscription.Interest.Group is null)
-                .DistinctBy(static subscription => subscription.Consumer))
-            {
-                if (subscription.Consumer.TryReserve(size))
-                {
-                    chosen.Add(subscription);
-                }
-                else
-                {
-                    fullCount++;
-                }
-            }
-        }
-
-        return null;
-    }
-
-    private TopicSubscription? TryReserveOne(List<TopicSubscription> candidates, int size)
-    {
-        var start = Interlocked.Increment(ref _roundRobinIndex);
-        for (var i = 0; i < candidates.Count; i++)
-        {
-            var candidate = candidates[(int)((start + (uint)i) % (uint)candidates.Count)];
-            if (candidate.Consumer.TryReserve(size))
-            {
-                return candidate;
-            }
-        }
-
-        return null;
-    }
-
-    private List<TopicSubscription> Match(string topic)
+    public List<TopicSubscription> Match(string topic)
     {
         List<TopicSubscription> found = [];
         lock (_gate)

@@ -8,9 +8,9 @@ internal readonly record struct GroupRecipient(string Group, NodeId Node);
 
 /// <summary>
 /// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="GroupRecipients"/>). Each recipient picks
-/// its own groups from that list, so the same bytes can be sent to all recipients.
+/// its own groups from that list. Only released nodes list several groups, or address a group and the other subscriptions in one message.
 /// </summary>
-internal readonly record struct Publication(string Topic, int Type, MessagePayload Payload, bool GroupsOnly, IReadOnlyList<GroupRecipient> GroupRecipients)
+internal readonly record struct Publication(string Topic, int Type, MessagePayload Payload, bool GroupsOnly, GroupRecipient[] GroupRecipients)
 {
     private const int TopicField = 1;
     private const int TypeField = 2;
@@ -27,45 +27,54 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     private const int MaxFraming = 96;
 
     /// <summary>An upper bound for the size of one <see cref="GroupRecipient"/> entry, in bytes.</summary>
-    private const int MaxGroupRecipientSize = TopicLimits.MaxGroupBytes + NodeId.Size + 16;
+    public const int MaxGroupRecipientSize = TopicLimits.MaxGroupBytes + NodeId.Size + 16;
 
     /// <summary>The original publisher, if a member forwards the publication to a client. The default value if the sender is the publisher.</summary>
     public NodeInstance Origin { get; init; }
 
+    /// <summary>An upper bound for the encoded size, in bytes.</summary>
+    public int SizeBound => MaxFraming + TopicLimits.MaxTopicBytes + Payload.Size + (GroupRecipients.Length * MaxGroupRecipientSize);
+
+    /// <summary>Gets the publication for one queue group at one node.</summary>
+    public Publication For(string group, NodeId node) => this with { GroupsOnly = true, GroupRecipients = [new GroupRecipient(group, node)] };
+
     public ReadOnlyMemory<byte> Encode()
     {
-        var size = MaxFraming + TopicLimits.MaxTopicBytes + Payload.Size + (GroupRecipients.Count * MaxGroupRecipientSize);
-        return WireEncoding.Encode(
-            this,
-            static (ref WireWriter writer, Publication publication) =>
-            {
-                writer.Text(TopicField, publication.Topic);
-                writer.Number(TypeField, publication.Type);
-                writer.Number(CodecField, (int)publication.Payload.Kind);
-                writer.Bytes(PayloadField, publication.Payload.Encoded.Span);
-                writer.Flag(GroupsOnlyField, publication.GroupsOnly);
-                if (publication.Origin != default)
-                {
-                    writer.Id(OriginField, publication.Origin.Id);
-                    writer.Number(OriginGenerationField, publication.Origin.Generation);
-                }
+        var buffer = new byte[SizeBound];
+        return buffer.AsMemory(0, Write(buffer));
+    }
 
-                foreach (var recipient in publication.GroupRecipients)
-                {
-                    var mark = writer.Begin(GroupRecipientField);
-                    writer.Text(GroupField, recipient.Group);
-                    writer.Id(NodeField, recipient.Node);
-                    writer.End(mark);
-                }
-            },
-            size);
+    /// <summary>Writes the publication into a buffer of at least <see cref="SizeBound"/> bytes, and returns its size.</summary>
+    public int Write(Span<byte> destination)
+    {
+        var writer = new WireWriter(destination);
+        writer.Text(TopicField, Topic);
+        writer.Number(TypeField, Type);
+        writer.Number(CodecField, (int)Payload.Kind);
+        writer.Bytes(PayloadField, Payload.Encoded.Span);
+        writer.Flag(GroupsOnlyField, GroupsOnly);
+        if (Origin != default)
+        {
+            writer.Id(OriginField, Origin.Id);
+            writer.Number(OriginGenerationField, Origin.Generation);
+        }
+
+        foreach (var recipient in GroupRecipients)
+        {
+            var mark = writer.Begin(GroupRecipientField);
+            writer.Text(GroupField, recipient.Group);
+            writer.Id(NodeField, recipient.Node);
+            writer.End(mark);
+        }
+
+        return writer.Position;
     }
 
     /// <summary>
     /// Parses untrusted input. Keeps only the queue groups for which <paramref name="self"/> was chosen. The payload is a slice of
-    /// <paramref name="source"/>, not a copy.
+    /// <paramref name="source"/>, not a copy. <paramref name="known"/> is an earlier topic, which is taken without another check if the bytes are the same.
     /// </summary>
-    public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication)
+    public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication, string? known = null)
     {
         publication = default;
         var topic = "";
@@ -74,12 +83,15 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         NodeId origin = default;
         var originGeneration = 0UL;
         ReadOnlyMemory<byte> payload = default;
-        List<GroupRecipient> recipients = [];
+        List<GroupRecipient>? recipients = null;
         var reader = new WireReader(source.Span);
         while (reader.Next())
         {
             switch (reader.Field)
             {
+                case TopicField when known is not null && reader.Type == WireType.Bytes && Ascii.Equals(reader.Bytes, known):
+                    topic = known;
+                    break;
                 case TopicField:
                     reader.Read(ref topic, TopicLimits.MaxTopicBytes);
                     break;
@@ -101,26 +113,21 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
                 case OriginGenerationField:
                     reader.Read(ref originGeneration);
                     break;
-                case GroupRecipientField:
-                    if (!TryReadGroupRecipient(reader.Bytes, self, recipients))
-                    {
-                        return false;
-                    }
-
-                    break;
+                case GroupRecipientField when !TryReadGroupRecipient(reader.Bytes, self, recipients ??= []):
+                    return false;
                 default:
                     break;
             }
         }
 
-        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients)
+        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients?.ToArray() ?? [])
         {
             Origin = new NodeInstance(origin, originGeneration),
         };
         return !reader.Malformed
             && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
             && codec is > 0 and <= MessageTypeRegistry.MaxCodec
-            && TopicSyntax.FindError(topic, isPattern: false, out _) is null;
+            && (ReferenceEquals(topic, known) || TopicSyntax.FindError(topic, isPattern: false, out _) is null);
     }
 
     private static bool TryReadGroupRecipient(ReadOnlySpan<byte> source, NodeId self, List<GroupRecipient> recipients)

@@ -27,10 +27,25 @@ public sealed record SubscribeOptions
     /// </summary>
     public int InboxCapacity { get; init; } = TopicLimits.DefaultInboxCapacity;
 
+    /// <summary>
+    /// Specifies which publications the handler gets one at a time, such as those of the same publisher. An inbox always keeps the order of each publisher.
+    /// Default: <see cref="MessageOrdering.None"/>.
+    /// </summary>
+    public MessageOrdering Ordering { get; init; } = MessageOrdering.None;
+
+    /// <summary>
+    /// The largest number of publications that the handler processes at the same time, at least 1. It has no effect on an inbox. Default: null, so that only
+    /// <see cref="MessagingOptions.HandlerConcurrency"/> applies.
+    /// </summary>
+    public int? MaxConcurrency { get; init; }
+
+    internal HandlerOptions ForHandler => new() { Ordering = Ordering, MaxConcurrency = MaxConcurrency };
+
     /// <exception cref="ArgumentException">A value is out of range.</exception>
     internal static SubscribeOptions Checked(SubscribeOptions? options)
     {
         options ??= Default;
+        HandlerOptions.Validate(options.ForHandler);
         if (options.Timeout <= TimeSpan.Zero || options.Timeout > MessageLimits.MaxTimeout)
         {
             throw new ArgumentOutOfRangeException(

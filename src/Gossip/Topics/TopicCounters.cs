@@ -7,33 +7,27 @@ namespace Gossip.Topics;
 internal sealed class TopicCounters
 {
     private long _published;
-    private long _delivered;
     private long _failovers;
 
     /// <summary>The number of publications that this node published, including those without subscribers.</summary>
     public long Published => Interlocked.Read(ref _published);
 
-    /// <summary>The number of publications handled on this node, counted once for each subscription that handled them.</summary>
-    public long Delivered => Interlocked.Read(ref _delivered);
-
     /// <summary>The number of times that a publication failed over to the next node of a queue group.</summary>
     public long Failovers => Interlocked.Read(ref _failovers);
 
-    public void Register(NodeMeter meter, GossipTopics topics, MessagingInstruments labels)
+    public void Register(NodeMeter meter, GossipTopics topics, MessagingService messages)
     {
         meter.Counter("gossip.topics.published", "{message}", "Publications that this node sent, including those without a subscriber.", () => Published);
         meter.Counter("gossip.topics.delivered", "{message}",
-            "Publications handled on this node, counted once for each subscription that handled them.", () => Delivered);
+            "Publications handled on this node, counted once for each subscription that handled them.", () => messages.Counters.Delivered);
         meter.Counter("gossip.topics.failovers", "{message}", "Times that a publication was retried on another node of a queue group.", () => Failovers);
         meter.Gauge("gossip.topics.subscriptions", "{subscription}", "Distinct subscriptions on this node.", () => topics.SubscriptionCount);
         meter.Gauge("gossip.topics.known", "{member}", "Members whose subscriptions this node knows.", () => topics.KnownMemberCount);
         meter.Gauge("gossip.topics.waiting", "{message}", "Publications that are queued in subscription inboxes, by subscription pattern.",
-            MessagingInstruments.TopicTag, () => topics.Inboxes.Select(inbox => (labels.LabelOf(inbox.Pattern), inbox.Waiting)));
+            MessagingInstruments.TopicTag, () => topics.Inboxes.Select(inbox => (messages.Instruments.LabelOf(inbox.Pattern), inbox.Waiting)));
     }
 
     public void CountPublished() => Interlocked.Increment(ref _published);
 
-    public void CountDelivered() => Interlocked.Increment(ref _delivered);
-
-    public void CountFailovers(int count) => Interlocked.Add(ref _failovers, count);
+    public void CountFailover() => Interlocked.Increment(ref _failovers);
 }

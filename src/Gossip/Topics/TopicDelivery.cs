@@ -4,162 +4,215 @@ using Gossip.Runtime;
 
 namespace Gossip.Topics;
 
-/// <summary>Delivers a publication to the subscriptions of this node, independently of each other, and combines their outcomes.</summary>
-internal sealed class TopicDelivery(
-    INodeContext host,
-    LocalSubscriptions local,
-    MessageTypeRegistry types,
-    InboundPipeline pipeline,
-    MessagingCounters messagingCounters,
-    TopicCounters counters,
-    Func<NodeInstance, bool> isAcceptedSender)
+/// <summary>
+/// Queues a publication for the subscriptions of this node, as a message for each one's handler. It runs on the thread that reads from the network, or on that
+/// of the publisher, so the queue gets the publications in their order.
+/// </summary>
+internal sealed class TopicDelivery
 {
-    /// <summary>Handles a publication received from another node.</summary>
-    public async ValueTask<MessagePayload> OnMessageAsync(MessageContext message, CancellationToken cancellationToken)
+    private static readonly Answer InboxFull = Answer.Refused(TopicInbox.FullReason);
+
+    private readonly INodeContext _host;
+    private readonly MessagingService _messages;
+    private readonly HandlerQueue _queue;
+    private readonly LocalSubscriptions _local;
+    private readonly Func<NodeInstance, bool> _isAcceptedSender;
+    private readonly ResolutionCache<string, Matches> _matches = new(StringComparer.Ordinal);
+    private readonly HandlerEntry _entry;
+    private string? _lastTopic; // most publications repeat it
+    private long _lastOwnId;
+    private uint _turn;
+
+    public TopicDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local, Func<NodeInstance, bool> isAcceptedSender)
     {
-        if (message.Payload.Kind != PayloadKind.Bytes || !Publication.TryRead(message.Payload.Encoded, host.Self.Id, out var publication))
-        {
-            throw new AnswerException(Answer.Refused("malformed publication"));
-        }
+        (_host, _messages, _queue, _local, _isAcceptedSender) = (host, messages, messages.Queue, local, isAcceptedSender);
 
-        if (!types.IsKnownCodec((int)publication.Payload.Kind))
-        {
-            throw new AnswerException(Answer.Refused(Refusal.UnknownCodec((int)publication.Payload.Kind)));
-        }
-
-        if (!isAcceptedSender(message.Sender))
-        {
-            throw new AnswerException(new Answer(SendOutcome.NoHandler, "this client subscribes through another member"));
-        }
-
-        var answer = await DeliverAsync(publication, message, cancellationToken).ConfigureAwait(false);
-        return answer.Outcome == SendOutcome.Handled ? default : throw new AnswerException(answer);
+        // The ordering makes publications in the format of version 0.1 wait for earlier ones, before they are routed.
+        _entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnMessage };
+        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, _entry);
     }
 
-    /// <summary>Delivers a publication without throwing.</summary>
-    /// <param name="publication">The publication, with the queue groups that the publisher assigned to this node.</param>
-    /// <param name="message">The message that contained it.</param>
-    /// <param name="cancellationToken">The token for the handlers.</param>
-    /// <returns>Handled if all subscriptions handled it. Refused or NoHandler if none got it. Otherwise Failed.</returns>
-    public async ValueTask<Answer> DeliverAsync(Publication publication, MessageContext message, CancellationToken cancellationToken)
+    /// <summary>Delivers a publication of this node. With best-effort delivery, the task completes as soon as the publication is queued.</summary>
+    public async Task<Answer> DeliverOwnAsync(Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
-        if (local.Choose(publication, out var chosen, out var fullCount) is { } refusal)
+        var (time, answer) = (_host.TimeProvider, options.Delivery == Delivery.Reliable ? new OwnAnswer() : null);
+        var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetTicks(), answer);
+        var id = (ulong)Interlocked.Increment(ref _lastOwnId);
+        if (Deliver(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), publication) is { } refusal)
         {
             return refusal;
         }
 
-        if (chosen.Count == 0)
+        try
         {
-            return fullCount > 0
-                ? Answer.Refused(TopicInbox.FullReason)
-                : new Answer(SendOutcome.NoHandler, $"this node has no subscription to '{publication.Topic}'");
+            return answer is null ? new Answer(SendOutcome.Sent) : await answer.Task.WaitAsync(options.Timeout, time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return new Answer(SendOutcome.TimedOut, $"not handled within {options.Timeout}");
+        }
+    }
+
+    /// <summary>
+    /// Ends the delivery to a subscription that was removed. In a queue group, what it has not begun goes to another subscription of this node, or else back to
+    /// the publisher. The task completes when its running calls have ended.
+    /// </summary>
+    public Task CloseAsync(TopicSubscription subscription)
+    {
+        var (pattern, group) = subscription.Interest;
+        var ended = _queue.Close(subscription.Consumer, message => group is not null && TryEnqueueInGroup(group, message.Context, message.Arrival) is null);
+        return _queue.WaitAsync(ended, $"the subscription to '{pattern}'");
+    }
+
+    private void OnMessage(in RoutedMessage message, in MessagePayload payload)
+    {
+        if ((Read(message, payload, out var publication) ?? Deliver(message, publication)) is { } answer)
+        {
+            _queue.Reject(message.Sender, message.Id, message.Arrival, answer);
+        }
+    }
+
+    private Answer? Read(in RoutedMessage message, in MessagePayload payload, out Publication publication)
+    {
+        publication = default;
+        if (payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out publication, _lastTopic))
+        {
+            return Answer.Refused("malformed publication");
         }
 
-        var context = new MessageContext(types)
+        _lastTopic = publication.Topic;
+        return !_messages.Types.IsKnownCodec((int)publication.Payload.Kind) ? Answer.Refused(Refusal.UnknownCodec((int)publication.Payload.Kind))
+            : !_isAcceptedSender(message.Sender) ? new Answer(SendOutcome.NoHandler, "this client subscribes through another member")
+            : null;
+    }
+
+    /// <summary>Queues a publication. If no subscription gets it, returns the reason, and leaves the answer to the caller.</summary>
+    private Answer? Deliver(in RoutedMessage message, in Publication publication)
+    {
+        var isForwarded = publication.Origin != default;
+        var context = new MessageContext(_messages.Types)
         {
-            Sender = publication.Origin == default ? message.Sender : publication.Origin,
+            Sender = isForwarded ? publication.Origin : message.Sender,
             Type = publication.Type,
             Verb = MessageVerb.Message,
             Id = message.Id,
             Created = message.Created,
-            Delivery = message.Delivery,
+            Delivery = message.Arrival.Answers is null ? Delivery.BestEffort : Delivery.Reliable,
             Headers = message.Headers,
             Payload = publication.Payload,
             Topic = publication.Topic,
         };
-        if (chosen.Count == 1 && fullCount == 0)
+        var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
+        return (ungrouped, groups) switch
         {
-            return await HandleAsync(chosen[0], context, cancellationToken).ConfigureAwait(false);
-        }
-
-        // Each handler runs as a separate thread pool task, so a blocking handler does not delay the others.
-        var answers = await Task.WhenAll(
-            chosen.Select(subscription =>
-                Task.Run(() => HandleAsync(subscription, context, cancellationToken).AsTask(), CancellationToken.None))).ConfigureAwait(false);
-        return CombineAnswers(answers, fullCount);
+            ([], []) => new Answer(SendOutcome.NoHandler, $"this node has no subscription to '{publication.Topic}'"),
+            ([var only], []) => TryEnqueue(only, context, message.Arrival, isForwarded ? null : message.BoxedSender),
+            ([], [var only]) => TryEnqueueInGroup(only.Group, context, message.Arrival),
+            _ => TryEnqueueCopies(ungrouped, groups, context, message.Arrival),
+        };
     }
 
-    private static Answer CombineAnswers(Answer[] answers, int fullCount)
+    private Answer? TryEnqueue(TopicConsumer consumer, MessageContext context, in Arrival arrival, object? boxedSender = null) =>
+        !consumer.HasRoom(context.Size) ? InboxFull
+        : _queue.TryEnqueue(new InboundMessage(consumer, context, arrival, boxedSender)) ? null
+        : _queue.GetRefusal(consumer, context);
+
+    private Answer? TryEnqueueInGroup(string group, MessageContext context, in Arrival arrival)
     {
-        var handled = answers.Count(static answer => answer.Outcome == SendOutcome.Handled);
-        if (handled == answers.Length && fullCount == 0)
+        while (ChooseInGroup(group, context) is { } consumer)
         {
-            return answers[0];
+            if (TryEnqueue(consumer, context, arrival) is var refusal && (refusal is null || !consumer.IsClosed))
+            {
+                return refusal;
+            }
         }
 
-        if (Array.TrueForAll(answers, static answer => answer.Outcome == SendOutcome.NoHandler))
-        {
-            return fullCount == 0 ? answers[0] : Answer.Refused(TopicInbox.FullReason);
-        }
-
-        var firstError = Array.Find(answers, static answer => answer.Outcome != SendOutcome.Handled).Error ?? TopicInbox.FullReason;
-        return new Answer(
-            SendOutcome.Failed,
-            MessageLimits.Truncate(
-                $"{answers.Length - handled + fullCount} of {answers.Length + fullCount} subscriptions: {firstError}", MessageLimits.MaxErrorBytes));
+        return NotInGroup(group, context);
     }
 
-    private async ValueTask<Answer> HandleAsync(TopicSubscription subscription, MessageContext context, CancellationToken cancellationToken)
+    /// <summary>Queues a publication for several subscriptions. If a queue group cannot take it, none gets it, so the publisher may try other nodes.</summary>
+    private Answer? TryEnqueueCopies(TopicConsumer[] ungrouped, GroupRecipient[] groups, MessageContext context, Arrival arrival)
     {
-        if (messagingCounters.Instruments is not { IsEnabled: true } instruments)
+        var consumers = groups.Length == 0 ? ungrouped : [.. ungrouped, .. new TopicConsumer[groups.Length]];
+        for (var i = 0; i < groups.Length; i++)
         {
-            return await HandleUnmeasuredAsync(subscription, context, cancellationToken).ConfigureAwait(false);
+            if (ChooseInGroup(groups[i].Group, context) is not { } chosen)
+            {
+                return NotInGroup(groups[i].Group, context);
+            }
+
+            if (!chosen.HasRoom(context.Size, chosen.Unfinished))
+            {
+                return InboxFull;
+            }
+
+            consumers[ungrouped.Length + i] = chosen;
         }
 
-        var started = host.TimeProvider.GetTicks();
-        var answer = await HandleUnmeasuredAsync(subscription, context, cancellationToken).ConfigureAwait(false);
-        instruments.OnHandled(context, started, answer.Outcome);
-        return answer;
+        if (_queue.TryShare(_entry, context.Size, consumers.Length) is not { } place)
+        {
+            return _queue.GetRefusal(_entry, context);
+        }
+
+        if (arrival.Answers is { } answers)
+        {
+            arrival = arrival with { Answers = new CombinedAnswer(answers, consumers.Length, hasGroups: groups.Length > 0, _messages.Counters) };
+        }
+
+        foreach (var consumer in consumers)
+        {
+            if (!_queue.TryEnqueue(new InboundMessage(consumer, context, arrival) { Shared = place }))
+            {
+                _queue.Reject(context.Sender, context.Id, arrival, _queue.GetRefusal(consumer, context));
+            }
+        }
+
+        return null;
     }
 
-    private async ValueTask<Answer> HandleUnmeasuredAsync(TopicSubscription subscription, MessageContext context, CancellationToken cancellationToken)
+    private static Answer NotInGroup(string group, MessageContext context) =>
+        new(SendOutcome.NoHandler, $"this node has no subscription in queue group '{group}' for '{context.Topic}'");
+
+    /// <summary>Chooses the subscriptions of a queue group in turn. An inbox that is full, or soon will be, is chosen only if all others are.</summary>
+    private TopicConsumer? ChooseInGroup(string group, MessageContext context)
     {
-        var hasReservedSlot = true;
-        try
+        var candidates = Match(context.Topic!).Groups.GetValueOrDefault(group, []);
+        var turn = candidates.Length > 1 ? Interlocked.Increment(ref _turn) : 0;
+        TopicConsumer? fallback = null;
+        for (var i = 0; i < candidates.Length; i++)
         {
-            await host.Hooks.RunAsync(host.TimeProvider, context, () => pipeline.RunAsync(InvokeConsumerAsync, context, cancellationToken))
-                .ConfigureAwait(false);
-            counters.CountDelivered();
-            return new Answer(SendOutcome.Handled);
-        }
-        catch (AnswerException e)
-        {
-            return e.Answer;
-        }
-        catch (Exception e)
-        {
-            if (e is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
+            var candidate = candidates[(turn + i) % candidates.Length];
+            if (candidate.IsClosed)
             {
-                messagingCounters.CountHandlerError();
-                host.Logger.SubscriptionFailed(subscription.Interest.Pattern, UntrustedText.Clean(context.Topic!), context.Sender, e);
+                continue;
             }
 
-            return Answer.Failed(e);
-        }
-        finally
-        {
-            if (hasReservedSlot)
+            if (candidate.HasRoom(context.Size, candidate.Unfinished))
             {
-                subscription.Consumer.Release(context.Size); // middleware did not call the handler
-            }
-        }
-
-        // Middleware may call the handler several times. Only the first call has a reserved slot, so each later call reserves its own.
-        ValueTask<MessagePayload> InvokeConsumerAsync(MessageContext message, CancellationToken token)
-        {
-            if (hasReservedSlot && message.Size != context.Size)
-            {
-                subscription.Consumer.Release(context.Size); // middleware replaced the payload, so the slot has the wrong size
-                hasReservedSlot = false;
+                return candidate;
             }
 
-            if (!hasReservedSlot && !subscription.Consumer.TryReserve(message.Size))
-            {
-                throw new AnswerException(Answer.Refused(TopicInbox.FullReason));
-            }
-
-            hasReservedSlot = false;
-            return subscription.Consumer.HandleAsync(message, token);
+            fallback = fallback?.HasRoom(context.Size) == true ? fallback : candidate;
         }
+
+        return fallback;
     }
+
+    private Matches Match(string topic)
+    {
+        var known = _matches.For(state: null, _local.Changes);
+        if (known.TryGet(topic, out var matches))
+        {
+            return matches;
+        }
+
+        var found = _local.Match(topic);
+        var groups = found.Where(static one => one.Interest.Group is not null).GroupBy(static one => one.Interest.Group!, StringComparer.Ordinal);
+        matches = new Matches(
+            [.. found.Where(static one => one.Interest.Group is null).Select(static one => one.Consumer).Distinct()],
+            groups.ToDictionary(static group => group.Key, static group => group.Select(static one => one.Consumer).ToArray(), StringComparer.Ordinal));
+        return known.Add(topic, matches, found.Count);
+    }
+
+    private sealed record Matches(TopicConsumer[] Ungrouped, Dictionary<string, TopicConsumer[]> Groups);
 }

@@ -6,29 +6,30 @@ using Gossip.Topics;
 namespace Gossip;
 
 /// <summary>
-/// The publications of a subscription as an asynchronous sequence. A publication counts as handled as soon as it is in the inbox. When the inbox is
-/// full, publications are refused, and their publishers get the reason. Created by <see cref="GossipTopics.OpenInboxAsync"/>. Disposal ends the
-/// subscription.
+/// The publications of a subscription as an asynchronous sequence, in the order of each publisher. A publication counts as handled as soon as it is in the
+/// inbox. When the inbox is full, publications are refused, and their publishers get the reason. Created by <see cref="GossipTopics.OpenInboxAsync"/>.
+/// Disposal ends the subscription.
 /// </summary>
 public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposable
 {
     internal const string FullReason =
         "the inbox of the subscription is full: see SubscribeOptions.InboxCapacity and MessagingOptions.HandlerBytes on the subscriber";
 
-    private readonly Consumer _consumer;
+    private readonly Buffer _buffer;
     private readonly CancellationTokenRegistration _stopRegistration;
     private IAsyncDisposable? _subscription;
 
-    internal TopicInbox(int capacity, long maxBytes, CancellationToken stopped)
+    internal TopicInbox(string pattern, int capacity, long maxBytes, CancellationToken stopped)
     {
-        _consumer = new Consumer(capacity, maxBytes);
-        _stopRegistration = stopped.UnsafeRegister(static consumer => ((Consumer)consumer!).Complete(), _consumer);
+        _buffer = new Buffer(capacity, maxBytes);
+        Messages = new Consumer(pattern, _buffer);
+        _stopRegistration = stopped.UnsafeRegister(static buffer => ((Buffer)buffer!).Complete(), _buffer);
     }
 
     /// <summary>The number of publications waiting to be read.</summary>
-    public int Count => _consumer.QueuedCount.GetValueOrDefault();
+    public int Count => _buffer.Count;
 
-    internal ITopicConsumer Messages => _consumer;
+    internal TopicConsumer Messages { get; }
 
     /// <summary>
     /// Returns the publications as they arrive. When the inbox is disposed or the node stops, the sequence returns the remaining publications and
@@ -38,7 +39,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
     /// <returns>The publications.</returns>
     public async IAsyncEnumerator<MessageContext> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
-        await foreach (var context in _consumer.ReadAsync(cancellationToken).ConfigureAwait(false))
+        await foreach (var context in _buffer.ReadAsync(cancellationToken).ConfigureAwait(false))
         {
             yield return context;
         }
@@ -54,49 +55,48 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
         }
 
         await _stopRegistration.DisposeAsync().ConfigureAwait(false);
-        _consumer.Complete();
+        _buffer.Complete();
     }
 
     internal void Attach(IAsyncDisposable subscription) => _subscription = subscription;
 
-    /// <summary>
-    /// The queue of the inbox. The limits on count and bytes are enforced when a slot is reserved, so a publication with a slot always fits.
-    /// </summary>
-    private sealed class Consumer(int capacity, long maxBytes) : ITopicConsumer
+    private sealed class Consumer(string pattern, Buffer buffer) : TopicConsumer(pattern, buffer.AddAsync, InOrder)
+    {
+        public override int? QueuedCount => buffer.Count;
+
+        public override bool HasRoom(int size, int ahead = 0) => buffer.HasRoom(size, ahead);
+    }
+
+    /// <summary>The publications that wait to be read, limited in number and in bytes.</summary>
+    private sealed class Buffer(int capacity, long maxBytes)
     {
         private readonly Lock _gate = new();
         private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
         private int _count;
         private long _bytes;
 
-        public int? QueuedCount => _channel.Reader.Count;
+        public int Count => _channel.Reader.Count;
 
-        public bool TryReserve(int size)
+        /// <summary>Without the lock, the result is only a hint.</summary>
+        public bool HasRoom(int size, int ahead) => _count + ahead < capacity && _bytes + size <= maxBytes;
+
+        public ValueTask<MessagePayload> AddAsync(MessageContext context, CancellationToken cancellationToken)
         {
             lock (_gate)
             {
-                if (_count == capacity || _bytes + size > maxBytes)
+                if (!HasRoom(context.Size, ahead: 0))
                 {
-                    return false;
+                    return Refuse(Answer.Refused(FullReason));
                 }
 
                 _count++;
-                _bytes += size;
-                return true;
+                _bytes += context.Size;
             }
-        }
 
-        public void Release(int size)
-        {
-            lock (_gate)
-            {
-                _count--;
-                _bytes -= size;
-            }
-        }
+            return _channel.Writer.TryWrite(context) ? default : Refuse(new Answer(SendOutcome.NoHandler, "the subscription has ended"));
 
-        public ValueTask<MessagePayload> HandleAsync(MessageContext context, CancellationToken cancellationToken) =>
-            _channel.Writer.TryWrite(context) ? default : throw new AnswerException(new Answer(SendOutcome.NoHandler, "the subscription has ended"));
+            static ValueTask<MessagePayload> Refuse(Answer answer) => ValueTask.FromException<MessagePayload>(new AnswerException(answer));
+        }
 
         public void Complete() => _channel.Writer.TryComplete();
 
@@ -104,7 +104,12 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
         {
             await foreach (var context in _channel.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
             {
-                Release(context.Size);
+                lock (_gate)
+                {
+                    _count--;
+                    _bytes -= context.Size;
+                }
+
                 yield return context;
             }
         }

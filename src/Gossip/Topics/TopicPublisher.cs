@@ -1,5 +1,5 @@
+using System.Buffers;
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -7,151 +7,145 @@ using Gossip.Runtime;
 namespace Gossip.Topics;
 
 /// <summary>
-/// Publishes messages: finds the subscribers, encodes the publication once for all of them, and sends it. If the node chosen for a queue group
-/// definitely did not handle the publication, the group's next node is tried, until the timeout expires.
+/// Sends a publication as ordinary messages: one for all nodes that subscribe without a queue group, and one for each queue group. A message has one outcome at
+/// a node, so only a message of its own tells whether a group may try its next node.
 /// </summary>
 internal sealed class TopicPublisher(
-    INodeContext host,
-    MessageSender sender,
-    LocalSubscriptions local,
-    LocalPublications localPublications,
-    InterestTracker tracker,
-    MessageTypeRegistry types,
-    TopicCounters counters)
+    INodeContext host, MessageSender sender, LocalSubscriptions local, TopicDelivery delivery, InterestTracker tracker, TopicCounters counters)
 {
-    private long _lastLocalMessageId;
+    private readonly ResolutionCache<string, TopicRoute> _routes = new(StringComparer.Ordinal);
 
-    public async ValueTask<PublishResult> PublishAsync(string topic, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        MessageLimits.Check(payload, options.Headers, options.Timeout);
-        cancellationToken.ThrowIfCancellationRequested();
-        var started = host.TimeProvider.GetTicks();
-        await tracker.CatchUpAsync(options.Timeout / 2, cancellationToken).ConfigureAwait(false);
-        var progress = new PublicationProgress(CreatePlan(topic));
-        counters.CountPublished();
-        for (var isFirstRound = true; progress.Next() is { Count: > 0 } messages; isFirstRound = false)
-        {
-            var remaining = options.Timeout - host.TimeProvider.Since(started);
-            if (remaining <= TimeSpan.Zero)
-            {
-                if (isFirstRound)
-                {
-                    progress.ReportUnsent(messages, $"the timeout of {options.Timeout} expired before the publication was sent");
-                }
-
-                break;
-            }
-
-            var publication = new Publication(topic, type, payload, GroupsOnly: false, []);
-            var running = StartSends(publication, messages, options with { Timeout = remaining }, cancellationToken);
-            foreach (var (message, answers) in messages.Zip(await Task.WhenAll(running).ConfigureAwait(false)))
-            {
-                foreach (var (node, (instance, outcome, error)) in answers)
-                {
-                    progress.Report(message, node, outcome, error, instance);
-                }
-            }
-        }
-
-        counters.CountFailovers(progress.Failovers);
-        return progress.Result;
-    }
-
-    private PublicationPlan CreatePlan(string topic)
+    /// <summary>Gets the subscribers of a topic. They are looked up once for each change of the view or of a subscription.</summary>
+    /// <exception cref="TopicException">The text is not a valid topic.</exception>
+    public TopicRoute RouteOf(string topic)
     {
         var view = host.View;
+        var known = _routes.For(view, local.Changes + tracker.Changes);
+        if (known.TryGet(topic, out var route))
+        {
+            return route;
+        }
+
+        TopicSyntax.ThrowIfInvalidTopic(topic);
         List<Subscriber> found = [];
         local.Match(topic, view.Local.Instance, found);
         tracker.Match(topic, found);
-        var start = unchecked((int)view.Local.Id.LowBits); // offsets the round-robin, so that publishers do not all start with the same subscriber
-        return PublicationPlan.Create(found, StateOf, group => unchecked(start + tracker.NextRoundRobinIndex(group)));
-
-        MemberState StateOf(NodeInstance instance) =>
-            view.Find(instance.Id) is not { } member || member.Instance != instance ? MemberState.Left
-            : member is { IsLocal: true, State: MemberState.Joining } ? MemberState.Alive
-            : member.State;
+        return known.Add(topic, new TopicRoute(found, view), found.Count);
     }
 
-    private List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> StartSends(
-        Publication publication, IReadOnlyList<PublicationMessage> messages, SendOptions options, CancellationToken cancellationToken)
+    /// <summary>Gets and advances the turn of a queue group. The node's id offsets it, so that publishers do not all start with the same subscriber.</summary>
+    public int NextTurn(QueueGroupRoute group) => unchecked((int)host.Self.Id.LowBits + tracker.NextRoundRobinIndex(group.Name));
+
+    /// <summary>Publishes a checked call. Its messages are queued when this method returns, so calls keep their order.</summary>
+    public ValueTask<PublishResult> PublishAsync(in OutboundCall<SendOptions> call, CancellationToken cancellationToken)
     {
-        List<Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>>> running = [];
-        (PublicationMessage Message, MessagePayload Payload)? last = null;
-        List<(PublicationMessage Message, Publication Publication, MessagePayload? Payload)> prepared = [];
-        foreach (var message in messages)
+        var route = RouteOf(call.Topic!);
+        var publication = new Publication(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []);
+        if (publication.SizeBound > MessageLimits.MaxPayloadSize - Publication.MaxGroupRecipientSize)
         {
-            // All messages are encoded, and their sizes checked, before the first one is sent.
-            var content = publication with { GroupsOnly = message.GroupsOnly, GroupRecipients = message.GroupRecipients };
-            MessagePayload? payload = null;
-            if (message.Nodes.Any(node => node != host.Self))
-            {
-                payload = last is { } before && before.Message.GroupRecipients == message.GroupRecipients && before.Message.GroupsOnly == message.GroupsOnly
-                    ? before.Payload
-                    : MessagePayload.FromBytes(content.Encode());
-                MessageLimits.CheckPayload(payload.Value);
-                last = (message, payload.Value);
-            }
-
-            prepared.Add((message, content, payload));
+            ThrowIfTooLarge(route, publication);
         }
 
-        foreach (var (message, content, payload) in prepared)
+        counters.CountPublished();
+        if (call.Options.Timeout <= TimeSpan.Zero)
         {
-            running.Add(SendAsync(message, content, payload, options with { FailsFast = message.CanFailOver }, cancellationToken));
+            return new(Unsent(route));
         }
 
-        return running;
+        var sending = route.Others.IsEmpty ? new(SendResult.Empty) : SendAsync(route.Others, publication, call.Options, cancellationToken);
+        return route.IsLocal || !route.Groups.IsEmpty ? PublishFurtherAsync(route, sending, publication, call.Options, cancellationToken)
+            : sending.IsCompletedSuccessfully ? new(route.ResultOf(sending.Result))
+            : AwaitAsync(route, sending);
+
+        static async ValueTask<PublishResult> AwaitAsync(TopicRoute route, ValueTask<SendResult> sending) =>
+            route.ResultOf(await sending.ConfigureAwait(false));
     }
 
-    private async Task<ImmutableArray<(NodeInstance Node, TargetResult Result)>> SendAsync(
-        PublicationMessage message, Publication publication, MessagePayload? payload, SendOptions options, CancellationToken cancellationToken)
+    /// <summary>Checks the messages for all other nodes before the first one is sent.</summary>
+    private void ThrowIfTooLarge(TopicRoute route, Publication publication)
     {
-        var self = host.Self;
-        var localDelivery = message.Nodes.Contains(self) ? DeliverLocallyAsync(publication, self, options, cancellationToken) : null;
-        var results = ImmutableArray.CreateBuilder<(NodeInstance, TargetResult)>(message.Nodes.Length);
-        if (payload is { } bytes)
+        var messages = route.Groups.Where(group => group.Count > 1 || group.Candidate(0, 0) != host.Self)
+            .Select(group => publication.For(group.Name, host.Self.Id));
+        foreach (var message in route.Others.IsEmpty ? messages : messages.Append(publication))
         {
-            var others = message.Nodes.Where(node => node != self).ToArray();
-            var sent = await sender.SendAsync(Target.Nodes(others.Select(static node => node.Id)), TopicMessage.Publication, bytes, options, cancellationToken)
-                .ConfigureAwait(false);
-            var byId = sent.Targets.ToDictionary(static result => result.Target.Id);
-            results.AddRange(others.Select(node => (node, byId[node.Id])));
+            MessageLimits.CheckPayload(MessagePayload.FromBytes(message.Encode()));
         }
-
-        if (localDelivery is not null)
-        {
-            var answer = await localDelivery.ConfigureAwait(false);
-            results.Add((self, new TargetResult(self, answer.Outcome, answer.Error)));
-        }
-
-        return results.DrainToImmutable();
     }
 
-    private async Task<Answer> DeliverLocallyAsync(Publication publication, NodeInstance self, SendOptions options, CancellationToken cancellationToken)
+    /// <summary>Reports a timeout for all subscribers. An empty result would say that there are none.</summary>
+    private PublishResult Unsent(TopicRoute route) => new(
+    [
+        .. route.Others.Select(static other => other.Instance).Concat(route.IsLocal ? [host.Self] : []).OrderBy(static node => node.Id)
+            .Select(static node => (Node: node, Group: (string?)null))
+            .Concat(route.Groups.Select(static group => (Node: group.Candidate(0, 0), Group: (string?)group.Name)))
+            .Select(static to => new PublishedTarget(to.Node, to.Group, SendOutcome.TimedOut, "the timeout expired before the publication was sent")),
+    ]);
+
+    private ValueTask<SendResult> SendAsync(
+        ImmutableArray<Target.Recipient> recipients, in Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
-        using var activity = GossipTracing.StartSend("gossip.send", TopicMessage.Publication, ActivityKind.Producer);
-        var message = new MessageContext(types)
-        {
-            Sender = self,
-            Type = TopicMessage.Publication,
-            Verb = MessageVerb.Message,
-            Id = (ulong)Interlocked.Increment(ref _lastLocalMessageId),
-            Created = host.TimeProvider.GetUtcNow(),
-            Delivery = options.Delivery,
-            Headers = GossipTracing.Inject(activity, options.Headers) ?? MessageLimits.EmptyHeaders,
-            Payload = publication.Payload,
-        };
+        var buffer = ArrayPool<byte>.Shared.Rent(publication.SizeBound);
         try
         {
-            var localPublication = publication with { GroupRecipients = [.. publication.GroupRecipients.Where(recipient => recipient.Node == self.Id)] };
-            var answer = await localPublications.DeliverAsync(localPublication, message, options.Timeout, cancellationToken).ConfigureAwait(false);
-            GossipTracing.SetOutcome(activity, answer.Outcome, answer.Error);
-            return answer;
+            var payload = MessagePayload.FromBytes(buffer.AsMemory(0, publication.Write(buffer)));
+            return sender.SendAsync(recipients, TopicMessage.Publication, payload, options, cancellationToken);
         }
-        catch (Exception e)
+        finally
         {
-            GossipTracing.Fail(activity, e);
-            throw;
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    /// <summary>Publishes to this node and to the queue groups, and adds their outcomes to those of <paramref name="sending"/>.</summary>
+    private async ValueTask<PublishResult> PublishFurtherAsync(
+        TopicRoute route, ValueTask<SendResult> sending, Publication publication, SendOptions options, CancellationToken cancellationToken)
+    {
+        var own = route.IsLocal ? delivery.DeliverOwnAsync(publication, options, cancellationToken) : null;
+        var groups = new Task<PublishedTarget>[route.Groups.Length];
+        for (var i = 0; i < groups.Length; i++)
+        {
+            groups[i] = PublishToGroupAsync(route.Groups[i], publication, options with { FailsFast = true }, cancellationToken);
+        }
+
+        var results = ImmutableArray.CreateBuilder<PublishedTarget>(route.Others.Length + (own is null ? 0 : 1) + groups.Length);
+        results.AddRange(route.ResultOf(await sending.ConfigureAwait(false)).Targets);
+        if (own is not null)
+        {
+            var answer = await own.ConfigureAwait(false);
+            results.Add(new PublishedTarget(host.Self, QueueGroup: null, answer.Outcome, answer.Error));
+            results.Sort(static (a, b) => a.Target.Id.CompareTo(b.Target.Id));
+        }
+
+        foreach (var group in groups)
+        {
+            results.Add(await group.ConfigureAwait(false));
+        }
+
+        return new PublishResult(results.MoveToImmutable());
+    }
+
+    /// <summary>Tries the nodes of a queue group, until one may have handled the publication, or the timeout expires.</summary>
+    private async Task<PublishedTarget> PublishToGroupAsync(
+        QueueGroupRoute group, Publication publication, SendOptions options, CancellationToken cancellationToken)
+    {
+        var (turn, deadline) = (NextTurn(group), host.TimeProvider.GetTicks() + options.Timeout.Ticks);
+        for (var attempt = 0; ; attempt++)
+        {
+            var node = group.Candidate(turn, attempt);
+            var message = publication.For(group.Name, node.Id);
+            var result = node == host.Self
+                ? (await delivery.DeliverOwnAsync(message, options, cancellationToken).ConfigureAwait(false)).ToResult(node)
+                : await SendAsync([Target.Recipient.Of(host.View, node.Id)], message, options, cancellationToken).ConfigureAwait(false);
+
+            // A node that has restarted meanwhile answers as its new generation.
+            var (target, outcome, error) = result.Targets[0];
+            if (!QueueGroupRoute.AllowsFailover(outcome) || attempt + 1 == group.Count || deadline - host.TimeProvider.GetTicks() is not (> 0 and var left))
+            {
+                return new PublishedTarget(outcome is SendOutcome.Handled or SendOutcome.Failed ? target : node, group.Name, outcome, error);
+            }
+
+            counters.CountFailover();
+            options = options with { Timeout = TimeSpan.FromTicks(left) };
         }
     }
 }

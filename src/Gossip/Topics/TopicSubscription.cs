@@ -1,46 +1,33 @@
+using Gossip.Messaging;
+using Gossip.Primitives;
+using Microsoft.Extensions.Logging;
+
 namespace Gossip.Topics;
 
 /// <summary>A subscription of this node. Disposal ends it.</summary>
-internal sealed class TopicSubscription(Interest interest, ITopicConsumer consumer, Func<TopicSubscription, ValueTask> withdraw) : IAsyncDisposable
+internal sealed class TopicSubscription(Interest interest, TopicConsumer consumer, Func<TopicSubscription, ValueTask> withdraw) : IAsyncDisposable
 {
     private int _disposed;
 
     public Interest Interest { get; } = interest;
 
-    public ITopicConsumer Consumer { get; } = consumer;
+    public TopicConsumer Consumer { get; } = consumer;
 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _disposed, 1) == 0 ? withdraw(this) : default;
 }
 
-/// <summary>Receives the publications of a subscription.</summary>
-internal interface ITopicConsumer
+/// <summary>The handler of a subscription's publications. It has its own ordering, limit and share of the queue, as any handler.</summary>
+internal class TopicConsumer(string pattern, MessageHandler run, HandlerOptions options) : HandlerEntry(run, options)
 {
+    /// <summary>The options that keep the order of each publisher.</summary>
+    public static HandlerOptions InOrder { get; } = new() { Ordering = MessageOrdering.BySender };
+
     /// <summary>The number of publications waiting to be read, or null if the consumer has no inbox.</summary>
-    int? QueuedCount => null;
+    public virtual int? QueuedCount => null;
 
-    /// <summary>Reserves a slot for a publication. Returns false if the consumer is full. A reserved slot must be used or released.</summary>
-    bool TryReserve(int size);
+    /// <summary>Whether a publication would fit the consumer's inbox now, after as many others as <paramref name="ahead"/> says.</summary>
+    public virtual bool HasRoom(int size, int ahead = 0) => true;
 
-    /// <summary>Releases a reserved slot that was not used.</summary>
-    void Release(int size);
-
-    /// <summary>Handles a publication for which a slot was reserved.</summary>
-    ValueTask<MessagePayload> HandleAsync(MessageContext context, CancellationToken cancellationToken);
-}
-
-/// <summary>Passes publications to a handler delegate. It reserves nothing, because the limits for message handlers already apply.</summary>
-internal sealed class HandlingConsumer(Func<MessageContext, CancellationToken, ValueTask> handler) : ITopicConsumer
-{
-    public bool TryReserve(int size) => true;
-
-    public void Release(int size)
-    {
-        // Nothing was reserved.
-    }
-
-    public async ValueTask<MessagePayload> HandleAsync(MessageContext context, CancellationToken cancellationToken)
-    {
-        await handler(context, cancellationToken).ConfigureAwait(false);
-        return default;
-    }
+    public override void LogFailure(ILogger logger, MessageContext context, Exception error) =>
+        logger.SubscriptionFailed(pattern, UntrustedText.Clean(context.Topic!), context.Sender, error);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Xunit;
@@ -73,6 +74,12 @@ internal sealed class TestCluster
             node.See(_version, Nodes);
         }
     }
+
+    /// <summary>The meter of all nodes, or null if nobody listens.</summary>
+    public Meter? Meter { get; init; }
+
+    /// <summary>How long a disposal waits for running calls. Most tests leave a handler hanging when they end.</summary>
+    public TimeSpan StopTimeout { get; init; }
 
     /// <summary>Whether the clock stands still, so that no timer adds packets however slow the machine is.</summary>
     public bool HoldsTime { get; init; }

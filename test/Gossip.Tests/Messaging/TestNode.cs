@@ -16,6 +16,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
     private readonly TestNetwork _network;
 
     public TestNode(TestCluster cluster, TestNetwork network, NodeInstance self, NodeEndpoint endpoint, string[] tags, MessagingOptions? options)
+        : base(cluster.Meter)
     {
         _network = network;
         Cluster = cluster;
@@ -25,7 +26,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         Tags = [.. tags];
         TimeProvider = cluster.Clock;
         Views.Publish(new ClusterView(0, Describe(this), [Describe(this)]));
-        Messages = new GossipMessaging(this, Types, options ??= new MessagingOptions());
+        Messages = new GossipMessaging(this, Types, options ??= new MessagingOptions(), cluster.StopTimeout);
         Topics = new GossipTopics(this, Messages.Service, options);
         Types.Register(200, TestJson.Default.Order);
         Types.Register(201, TestJson.Default.Receipt);

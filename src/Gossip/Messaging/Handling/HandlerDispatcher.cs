@@ -24,6 +24,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private int _running;
     private int _threads; // running handlers that occupy a thread, as opposed to being suspended in an await
     private int _waiting; // messages that wait for a slot or at a gate
+    private int _places; // the places that they take: copies of a message share one
     private long _bytes; // the size of all waiting and running messages
     private bool _closed;
     private TaskCompletionSource? _idle;
@@ -40,7 +41,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>The number of waiting messages. It is read without the lock, so it can be slightly outdated.</summary>
-    public int Waiting => _waiting;
+    public int Waiting => _places;
 
     public bool HasWaiting => _waiting > 0;
 
@@ -59,7 +60,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         var freeBytes = options.HandlerBytes - Volatile.Read(ref _bytes);
         return _closed ? Refusal.Stopping
             : size > freeBytes || handler.Bytes / MaxShareFactor > freeBytes ? Refusal.TargetBufferFull
-            : HasEntry(handler.Waiting, _waiting) || (handler.Waiting == 0 && HasSlot(handler)) || HasEntryBesideBatches(handler) ? null
+            : HasPlace(handler) || (handler.Waiting == 0 && HasSlot(handler)) || HasPlaceBesideBatches(handler) ? null
             : Refusal.TargetQueueFull;
     }
 
@@ -74,24 +75,67 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
-    /// <summary>Accepts a message unless there is no room for it. Never blocks.</summary>
+    /// <summary>Accepts a message, unless there is no room for it or its handler is closed. Never blocks.</summary>
     public bool TryEnqueue(in InboundMessage message)
     {
+        var handler = message.Handler;
         lock (_gate)
         {
-            if (!HasRoom(message.Handler, message.Context.Size))
+            if (message.Shared is null && !TryTakePlace(handler, message.Context.Size))
             {
                 return false;
             }
 
-            _bytes += message.Context.Size;
             _waiting++;
-            message.Handler.Bytes += message.Context.Size;
-            message.Handler.Unfinished++;
-            message.Handler.Waiting++;
+            handler.Unfinished++;
+            if (handler.IsClosed || _closed)
+            {
+                DecrementWaiting(message);
+                ReleaseBytes(message);
+                return false;
+            }
+
             EnterGates(message);
             StartSlots();
             return true;
+        }
+    }
+
+    /// <summary>Takes the place for a message that goes to several handlers. The caller then passes each copy to <see cref="TryEnqueue"/>.</summary>
+    public SharedPlace? TryShare(HandlerEntry account, int size, int copies)
+    {
+        lock (_gate)
+        {
+            return TryTakePlace(account, size) ? new SharedPlace(account, copies) : null;
+        }
+    }
+
+    /// <summary>Closes a handler. Returns its messages that have not begun, and a task that completes when its running calls have ended.</summary>
+    /// <param name="handler">The handler.</param>
+    /// <param name="caller">The slot of the calling code, whose call is not awaited, or null.</param>
+    public (InboundMessage[] Unstarted, Task Ended) Close(HandlerEntry handler, HandlerSlot? caller)
+    {
+        lock (_gate)
+        {
+            handler.IsClosed = true;
+            if (handler.Unfinished == 0)
+            {
+                return ([], Task.CompletedTask);
+            }
+
+            InboundMessage[] waiting = [.. handler.TakeReady(), .. handler.TakeWaitingAtGates()];
+            foreach (var message in waiting)
+            {
+                DecrementWaiting(message);
+                ReleaseBytes(message);
+            }
+
+            _gatedHandlers.Remove(handler);
+            SignalWhenIdle();
+            var slots = _allSlots.FindAll(slot => slot.Count > 0 && slot.Messages[0].Handler == handler);
+            return (
+                [.. slots.SelectMany(static slot => slot.TakeUnstarted()), .. waiting],
+                Task.WhenAll(slots.Where(slot => slot != caller).Select(static slot => slot.WhenEnded())));
         }
     }
 
@@ -108,11 +152,17 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>Stops counting an awaiting handler towards the thread limit, until <see cref="Resume"/>.</summary>
-    public void Suspend()
+    public void Suspend(HandlerSlot slot)
     {
         lock (_gate)
         {
             _threads--;
+            if (slot.Messages[0].Handler.OrdersOnlyStart)
+            {
+                slot.HasLeftGates = true;
+                LeaveGates(slot.Messages[0]);
+            }
+
             StartSlots();
         }
     }
@@ -147,7 +197,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
                 .. _gatedHandlers.SelectMany(static handler => handler.TakeWaitingAtGates()),
             ];
             _readyHandlers.Clear();
-            _waiting = 0;
+            _waiting = _places = 0;
             return unstarted;
         }
     }
@@ -169,7 +219,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             _running--;
             _threads--;
             last.Handler.Running--;
-            if (last.Handler.HasGates)
+            if (last.Handler.HasGates && !slot.HasLeftGates)
             {
                 LeaveGates(last);
             }
@@ -194,27 +244,22 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     /// Whether the queue takes another message of a handler. <see cref="MaxShareFactor"/> limits one handler to 7/8 of the queue. The queue is a seventh
     /// larger, so that one handler can still queue <see cref="MessagingOptions.HandlerQueue"/> messages.
     /// </summary>
-    private bool HasEntry(int waitingForHandler, int waiting) =>
-        waitingForHandler / MaxShareFactor < (long)options.HandlerQueue + (options.HandlerQueue / MaxShareFactor) - waiting;
+    private bool HasPlace(HandlerEntry handler) =>
+        handler.Waiting / MaxShareFactor < (long)options.HandlerQueue + (options.HandlerQueue / MaxShareFactor) - _places;
 
     /// <summary>
     /// Whether a queue that looks full has room. A batch counts as waiting until its end, but each of its answers lets the sender send another message.
     /// </summary>
-    private bool HasEntryBesideBatches(HandlerEntry handler)
+    private bool HasPlaceBesideBatches(HandlerEntry handler)
     {
         lock (_gate)
         {
-            var (waitingForHandler, waiting) = (handler.Waiting, _waiting);
             for (var i = 0; i < _allSlots.Count && _gatedHandlers.Count > 0; i++)
             {
-                if (_allSlots[i] is { HasBatch: true, Started: > 0 and var started } slot)
-                {
-                    waiting -= started;
-                    waitingForHandler -= slot.Messages[0].Handler == handler ? started : 0;
-                }
+                Settle(_allSlots[i], _allSlots[i].Started);
             }
 
-            return HasEntry(waitingForHandler, waiting);
+            return HasPlace(handler);
         }
     }
 
@@ -241,18 +286,46 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         return _running < options.HandlerConcurrency * multiplier && _threads < options.HandlerThreads * multiplier;
     }
 
+    private bool TryTakePlace(HandlerEntry account, int size)
+    {
+        if (!HasRoom(account, size))
+        {
+            return false;
+        }
+
+        _bytes += size;
+        _places++;
+        account.Bytes += size;
+        account.Waiting++;
+        return true;
+    }
+
+    /// <summary>Stops counting the first messages of a slot's batch as waiting.</summary>
+    private void Settle(HandlerSlot slot, int count)
+    {
+        while (slot.HasBatch && !_closed && slot.Settled < count)
+        {
+            DecrementWaiting(slot.Messages[slot.Settled++]);
+        }
+    }
+
+    private void ReleaseBytes(in InboundMessage message)
+    {
+        message.Handler.Unfinished--;
+        if (message.Shared is not { } shared || --shared.Unfinished == 0)
+        {
+            _bytes -= message.Context.Size;
+            (message.Shared?.Account ?? message.Handler).Bytes -= message.Context.Size;
+        }
+    }
+
     /// <summary>Releases the queue space of the messages that a slot has handled. Returns the last of these messages.</summary>
     private InboundMessage ReleaseQueueSpace(HandlerSlot slot)
     {
+        Settle(slot, slot.Count);
         foreach (ref readonly var message in slot.Messages)
         {
-            _bytes -= message.Context.Size;
-            message.Handler.Bytes -= message.Context.Size;
-            message.Handler.Unfinished--;
-            if (slot.HasBatch && !_closed)
-            {
-                DecrementWaiting(message);
-            }
+            ReleaseBytes(message);
         }
 
         if (_excluded.Count > 0)
@@ -292,7 +365,11 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private void DecrementWaiting(in InboundMessage message)
     {
         _waiting--;
-        message.Handler.Waiting--;
+        if (message.Shared is not { } shared || --shared.Unstarted == 0)
+        {
+            _places--;
+            (message.Shared?.Account ?? message.Handler).Waiting--;
+        }
     }
 
     private void LeaveGates(in InboundMessage message)
@@ -315,7 +392,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         for (var left = _readyHandlers.Count; left > 0; left--)
         {
             var handler = _readyHandlers.Dequeue();
-            var hasSlot = HasSlot(handler);
+            var hasSlot = handler.Ready.Count > 0 && HasSlot(handler); // a closed handler has no messages left
             message = hasSlot ? handler.Ready.Dequeue() : default;
             if (handler.Ready.Count > 0)
             {

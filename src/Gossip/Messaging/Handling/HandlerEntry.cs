@@ -1,15 +1,30 @@
+using Microsoft.Extensions.Logging;
+
 namespace Gossip.Messaging;
 
 /// <summary>
-/// A registered handler and its waiting messages. A message first passes the handler's gates (<see cref="HandlerGate"/>), and then waits for a slot
+/// A handler or subscription, and its waiting messages. A message first passes the handler's gates (<see cref="HandlerGate"/>), and then waits for a slot
 /// (<see cref="HandlerSlot"/>) to run in. The lock of <see cref="HandlerDispatcher"/> guards all mutable state.
 /// </summary>
-internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
+internal class HandlerEntry(MessageHandler run, HandlerOptions options)
 {
     private readonly HandlerGate? _concurrencyGate = options.MaxConcurrency is { } limit ? new HandlerGate(limit) : null;
     private readonly Dictionary<object, HandlerGate> _gatesByKey = [];
+    private int _inlineCalls;
 
     public MessageHandler Run => run;
+
+    /// <summary>Takes the messages instead of <see cref="Run"/>, and queues them for other handlers. Null for most handlers.</summary>
+    public MessageRouter? Router { get; init; }
+
+    /// <summary>Whether the ordering applies only to the start of calls: the next message may begin as soon as the handler awaits something.</summary>
+    public bool OrdersOnlyStart { get; init; }
+
+    /// <summary>Whether the handler was disposed, so that it gets no more messages.</summary>
+    public bool IsClosed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Whether the inline form of the handler is running.</summary>
+    public bool RunsInline => Volatile.Read(ref _inlineCalls) > 0;
 
     /// <summary>The form of the handler that runs on the thread that reads from the network. Null unless this is an inline handler.</summary>
     public InlineHandler? Inline { get; init; }
@@ -36,6 +51,18 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
 
     /// <summary>The size of all waiting and running messages, in bytes.</summary>
     public long Bytes { get; set; }
+
+    public virtual void LogFailure(ILogger logger, MessageContext context, Exception error) =>
+        logger.HandlerFailed(context.Type, context.Verb, context.Id, context.Sender, error);
+
+    /// <summary>Counts an inline call until <see cref="EndInline"/>. Returns false if the handler is closed, in which case the call must not begin.</summary>
+    public bool BeginInline()
+    {
+        Interlocked.Increment(ref _inlineCalls); // a full fence: either this thread sees IsClosed, or the closing thread sees the call
+        return !IsClosed;
+    }
+
+    public void EndInline() => Interlocked.Decrement(ref _inlineCalls);
 
     /// <summary>
     /// Gets the ordering key of a message. <paramref name="boxedSender"/> is optional: an already boxed copy of the sender, which saves an allocation.
@@ -97,7 +124,7 @@ internal sealed class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// concurrency limit.
     /// </summary>
     public HandlerGate? GetSoleGate(in InboundMessage message) =>
-        _concurrencyGate is null && message.Key is { } key ? _gatesByKey.GetValueOrDefault(key) : null;
+        _concurrencyGate is null && !OrdersOnlyStart && message.Key is { } key ? _gatesByKey.GetValueOrDefault(key) : null;
 
     /// <summary>Removes and returns the messages that wait for a slot.</summary>
     public InboundMessage[] TakeReady()

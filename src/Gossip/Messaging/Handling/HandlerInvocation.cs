@@ -9,23 +9,27 @@ namespace Gossip.Messaging;
 [SuppressMessage("Reliability", "CA1001", Justification = "The token source has no timer to release, and handlers that outlive the node still use its token.")]
 internal sealed class HandlerInvocation(
     INodeContext host,
-    HandlerTable handlers,
     InboundPipeline pipeline,
     PayloadCompression compression,
     PartSender parts,
     SizeLimit maxReply,
     CancellationTokenSource stopped,
-    MessagingCounters counters)
+    MessagingCounters counters,
+    MessagingInstruments instruments)
 {
+    /// <summary>Whether the calling code is part of an inline handler.</summary>
+    [field: ThreadStatic]
+    public static bool IsInInlineHandler { get; private set; }
+
     /// <summary>Fires when the node has stopped.</summary>
     public CancellationToken Stopped => stopped.Token;
 
     public OpenRequests Requests { get; } = new(host.TimeProvider);
 
     /// <summary>
-    /// Whether handlers can run without a <see cref="MessageContext"/>. Middleware, traces, metrics and hooks need one. False after the node has stopped.
+    /// Whether handlers can run without a <see cref="MessageContext"/>. Middleware, traces and hooks need one. False after the node has stopped.
     /// </summary>
-    public bool MayRunInline => pipeline.IsEmpty && !IsInstrumented && !stopped.IsCancellationRequested;
+    public bool MayRunInline => pipeline.IsEmpty && !IsObserved && !stopped.IsCancellationRequested;
 
     public void Stop()
     {
@@ -38,19 +42,20 @@ internal sealed class HandlerInvocation(
     {
         try
         {
-            if (GetRejection(message, out var handler) is { } answer)
+            var (context, arrival) = (message.Context, message.Arrival);
+            var series = instruments.Find(MessageOperation.Handle, context.Type, context.Topic);
+            var now = series is not null || arrival.Answers is not null ? host.TimeProvider.GetTicks() : 0;
+            if (stopped.IsCancellationRequested || (arrival.Answers is not null && now - arrival.Arrived >= arrival.Timeout.Ticks))
             {
-                Finish(message, answer);
+                Finish(message, Answer.Refused(stopped.IsCancellationRequested ? Refusal.Stopping : Refusal.Expired));
                 return default;
             }
 
-            var token = message.Cancellation?.Token ?? stopped.Token;
-            if (IsInstrumented)
-            {
-                return new ValueTask(RunInstrumentedAsync(message, handler!, token));
-            }
-
-            return Respond(message, Invoke(handler!, message.Context, token), token);
+            var token = arrival.Cancellation?.Token ?? stopped.Token;
+            var measurement = series?.Begin(context.Size, now) ?? default;
+            return IsObserved && context.Type >= MessageTypeNumber.FirstLibrary
+                ? new ValueTask(RunObservedAsync(message, measurement, token))
+                : Respond(message, Invoke(message.Handler.Run, context, token), measurement, token);
         }
         catch (Exception e)
         {
@@ -64,48 +69,62 @@ internal sealed class HandlerInvocation(
     {
         var executionContext = ExecutionContext.Capture();
         counters.CountReceived();
+        var series = instruments.Find(MessageOperation.Handle, envelope.Type, topic: null);
+        var isSampled = series?.CountCall() == true;
+        var measurement = new CallMeasurement(series, isSampled ? host.TimeProvider.GetTicks() : origin.Arrived, envelope.Payload.Length, isSampled);
+        Exception? error = null;
         try
         {
+            IsInInlineHandler = true;
             handler(origin.Sender, (PayloadKind)envelope.Codec, envelope.Payload);
         }
         catch (Exception e)
         {
-            OnInlineFailed(origin, envelope, e);
-            return;
-        }
-        finally
-        {
-            if (executionContext is not null)
-            {
-                ExecutionContext.Restore(executionContext);
-            }
+            error = e;
         }
 
-        if (envelope.Mode == MessageMode.Reliable)
+        IsInInlineHandler = false;
+        if (executionContext is not null)
+        {
+            ExecutionContext.Restore(executionContext);
+        }
+
+        if (error is not null)
+        {
+            OnInlineFailed(origin, envelope, error);
+        }
+        else if (envelope.Mode == MessageMode.Reliable)
         {
             origin.Answers!.AddHandled(envelope.Address.Sequence);
         }
+
+        if (isSampled || error is not null)
+        {
+            End(measurement, error is null ? SendOutcome.Handled : SendOutcome.Failed);
+        }
     }
+
+    /// <inheritdoc cref="Finish(NodeInstance, ulong, in Arrival, in Answer)"/>
+    public void Finish(in InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
 
     /// <summary>Ends the tracking of a request, and queues the answer if the message needs one.</summary>
-    public void Finish(in InboundMessage message, in Answer answer)
+    public void Finish(NodeInstance sender, ulong id, in Arrival arrival, in Answer answer)
     {
-        var context = message.Context;
-        if (message.Cancellation is { } source)
+        if (arrival.Cancellation is { } source)
         {
-            Requests.Close(new RequestKey(context.Sender, context.Id, message.Answers is LanePeer), source);
+            Requests.Close(new RequestKey(sender, id, arrival.Answers is LanePeer), source);
         }
 
-        if (message.Answers is { } answers)
+        if (arrival.Answers is { } answers)
         {
-            Respond(answers, message.Mode, context.Id, answer);
+            Respond(answers, arrival.Mode, id, answer);
         }
     }
 
-    /// <summary>Queues the answer to a message for its sender, unless the node has stopped.</summary>
+    /// <summary>Queues the answer to a message for its sender. After the node has stopped, only its own calls get answers.</summary>
     public void Respond(AnswerPath answers, MessageMode mode, ulong sequence, in Answer answer)
     {
-        if (stopped.IsCancellationRequested)
+        if (stopped.IsCancellationRequested && answers.Outlet is not null)
         {
             return;
         }
@@ -116,7 +135,7 @@ internal sealed class HandlerInvocation(
             return;
         }
 
-        if (answer.Outcome == SendOutcome.Refused)
+        if (answer.Outcome == SendOutcome.Refused && answers.Outlet == answers)
         {
             counters.CountRefused();
         }
@@ -124,7 +143,7 @@ internal sealed class HandlerInvocation(
         answers.Add(mode, sequence, answer);
     }
 
-    private bool IsInstrumented => GossipTracing.HasListeners || host.Hooks.WantsHandlers() || counters.Instruments is { IsEnabled: true };
+    private bool IsObserved => GossipTracing.HasListeners || host.Hooks.WantsHandlers();
 
     private void OnInlineFailed(in MessageOrigin origin, in Envelope envelope, Exception error)
     {
@@ -133,6 +152,18 @@ internal sealed class HandlerInvocation(
         if (envelope.Mode == MessageMode.Reliable)
         {
             Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, Answer.Failed(error));
+        }
+    }
+
+    private void End(in CallMeasurement measurement, SendOutcome outcome)
+    {
+        try
+        {
+            measurement.End(outcome == SendOutcome.Handled ? null : outcome.ToString());
+        }
+        catch (Exception e)
+        {
+            host.Logger.AnswerFailed(e); // thrown by a listener for metrics, which must not end the thread that reads from the network
         }
     }
 
@@ -158,86 +189,52 @@ internal sealed class HandlerInvocation(
         }
     }
 
-    /// <summary>
-    /// Gets the answer for a queued message that cannot be handled: its handler is gone, the node has stopped, or the message has expired. Returns null if
-    /// the handler can run.
-    /// </summary>
-    private Answer? GetRejection(in InboundMessage message, out MessageHandler? handler)
-    {
-        var context = message.Context;
-        var entry = handlers.Find(context.Type, context.Verb);
-        handler = entry?.Run;
-
-        // The handler may have been replaced while the message waited. If the old or the new handler has an ordering or a concurrency limit, the message would
-        // bypass that rule. The new handler then does not get the message.
-        if (handler is null || (entry != message.Handler && (entry!.HasGates || message.Handler.HasGates)))
-        {
-            return Answer.NoHandler(context.Type);
-        }
-
-        if (stopped.IsCancellationRequested)
-        {
-            return Answer.Refused(Refusal.Stopping);
-        }
-
-        return message.NeedsAnswer && host.TimeProvider.Since(message.Arrived) >= message.Timeout ? Answer.Refused(Refusal.Expired) : null;
-    }
-
-    private async Task RunInstrumentedAsync(InboundMessage message, MessageHandler handler, CancellationToken token)
+    /// <summary>Runs a handler inside a span, and between the events of its hooks.</summary>
+    private async Task RunObservedAsync(InboundMessage message, CallMeasurement measurement, CancellationToken token)
     {
         try
         {
             using var activity = GossipTracing.StartHandle(message.Context, host.Logger);
-            var started = host.TimeProvider.GetTicks();
-            var running = message.Context.Type < MessageTypeNumber.FirstLibrary
-                ? Invoke(handler, message.Context, token) // a message of the library
-                : host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(handler, message.Context, token));
-            var outcome = await FinishAsync(message, running, activity, token).ConfigureAwait(false);
-            if (message.Context.Type >= MessageTypeNumber.FirstLibrary)
-            {
-                counters.Instruments?.OnHandled(message.Context, started, outcome);
-            }
+            var running = host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(message.Handler.Run, message.Context, token));
+            await FinishAsync(message, running, measurement, activity, token).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            host.Logger.AnswerFailed(e); // thrown by a listener for traces, metrics or events
+            host.Logger.AnswerFailed(e); // thrown by a listener for traces or events
         }
     }
 
     /// <summary>Finishes a message at once if its handler has already succeeded. Otherwise, finishes it when the handler ends.</summary>
-    private ValueTask Respond(in InboundMessage message, ValueTask<MessagePayload> running, CancellationToken token)
+    private ValueTask Respond(in InboundMessage message, ValueTask<MessagePayload> running, in CallMeasurement measurement, CancellationToken token)
     {
         if (!running.IsCompletedSuccessfully)
         {
-            return new ValueTask(FinishAsync(message, running, activity: null, token));
+            return new ValueTask(FinishAsync(message, running, measurement, activity: null, token));
         }
 
         var reply = running.Result;
-        if (message.NeedsAnswer && PartSender.IsLarge(reply))
+        if (PartSender.IsLarge(reply))
         {
-            return new ValueTask(FinishAsync(message, new ValueTask<MessagePayload>(reply), activity: null, token));
+            return new ValueTask(FinishAsync(message, new ValueTask<MessagePayload>(reply), measurement, activity: null, token));
         }
 
-        if (message.NeedsAnswer)
-        {
-            Finish(message, CreateHandledAnswer(message.Context, reply));
-        }
-
+        Finish(message, CreateHandledAnswer(message.Context, reply));
+        End(measurement, SendOutcome.Handled);
         return default;
     }
 
-    private async Task<SendOutcome> FinishAsync(InboundMessage message, ValueTask<MessagePayload> running, Activity? activity, CancellationToken token)
+    private async Task FinishAsync(
+        InboundMessage message, ValueTask<MessagePayload> running, CallMeasurement measurement, Activity? activity, CancellationToken token)
     {
         try
         {
-            var answer = await AwaitAnswerAsync(message.Context, running, activity, token).ConfigureAwait(false);
+            var answer = await AwaitAnswerAsync(message.Handler, message.Context, running, activity, token).ConfigureAwait(false);
             Finish(message, PartSender.IsLarge(answer.Reply) ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
-            return answer.Outcome;
+            End(measurement, answer.Outcome);
         }
         catch (Exception e)
         {
             host.Logger.AnswerFailed(e);
-            return SendOutcome.Failed;
         }
     }
 
@@ -247,7 +244,7 @@ internal sealed class HandlerInvocation(
     private async ValueTask<Answer> SendReplyPartsAsync(InboundMessage message, Answer answer, CancellationToken token)
     {
         var list = parts.CreatePartList(answer.Reply);
-        var remaining = message.Timeout - host.TimeProvider.Since(message.Arrived);
+        var remaining = message.Arrival.Timeout - host.TimeProvider.Since(message.Arrival.Arrived);
         try
         {
             return await parts.SendAsync(message.Context.Sender, list, answer.Reply.Encoded, remaining, token).ConfigureAwait(false) switch
@@ -263,11 +260,19 @@ internal sealed class HandlerInvocation(
         }
     }
 
-    private Answer CreateHandledAnswer(MessageContext context, in MessagePayload reply) =>
-        new(SendOutcome.Handled, Reply: context.Verb == MessageVerb.Request ? compression.CompressFor(host.View.Find(context.Sender.Id), reply) : default);
+    private Answer CreateHandledAnswer(MessageContext context, in MessagePayload reply)
+    {
+        if (context.Topic is not null)
+        {
+            counters.CountDelivered();
+        }
+
+        return new(
+            SendOutcome.Handled, Reply: context.Verb == MessageVerb.Request ? compression.CompressFor(host.View.Find(context.Sender.Id), reply) : default);
+    }
 
     private async ValueTask<Answer> AwaitAnswerAsync(
-        MessageContext context, ValueTask<MessagePayload> running, Activity? activity, CancellationToken token)
+        HandlerEntry handler, MessageContext context, ValueTask<MessagePayload> running, Activity? activity, CancellationToken token)
     {
         try
         {
@@ -294,7 +299,7 @@ internal sealed class HandlerInvocation(
         {
             counters.CountHandlerError();
             GossipTracing.Fail(activity, e);
-            host.Logger.HandlerFailed(context.Type, context.Verb, context.Id, context.Sender, e);
+            handler.LogFailure(host.Logger, context, e);
             return Answer.Failed(e);
         }
     }

@@ -9,6 +9,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 
     private InboundMessage[] _messages = new InboundMessage[1]; // grows in TryAssignBatch, which only ordered handlers need
     private ExecutionContext? _context; // a context in which Current is this slot; captured once, which saves an allocation per message
+    private TaskCompletionSource? _ended;
     private int _next; // the index of the next message
 
     /// <summary>The slot of the handler that the calling code belongs to; null outside of handlers.</summary>
@@ -19,17 +20,23 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 
     public int Count { get; private set; }
 
-    /// <summary>Whether the slot was given a batch of messages. They all count as waiting until the whole batch has been handled.</summary>
+    /// <summary>Whether the slot was given a batch of messages. They count as waiting until the batch ends, or the queue looks full.</summary>
     public bool HasBatch { get; private set; }
+
+    /// <summary>The number of messages at the start of a batch that no longer count as waiting.</summary>
+    public int Settled { get; set; }
 
     /// <summary>The number of the slot's messages that are running or have been handled.</summary>
     public int Started => Math.Min(Volatile.Read(ref _next), Count);
+
+    /// <summary>Whether the running message has left its gates early (<see cref="HandlerEntry.OrdersOnlyStart"/>).</summary>
+    public bool HasLeftGates { get; set; }
 
     /// <summary>Gives the slot one message.</summary>
     public void Assign(in InboundMessage message)
     {
         _messages[0] = message;
-        (Count, HasBatch) = (1, false);
+        (Count, HasBatch, HasLeftGates) = (1, false, false);
         Volatile.Write(ref _next, 0);
     }
 
@@ -41,7 +48,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         _messages = _messages.Length > 1 ? _messages : new InboundMessage[HandlerGate.MaxBatchCount];
         Count = gate.TakeBatch(_messages);
-        HasBatch = true;
+        (HasBatch, Settled) = (true, 0);
         Volatile.Write(ref _next, 0);
         return Count > 0;
     }
@@ -51,7 +58,12 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         Array.Clear(_messages, 0, Count);
         Count = 0;
+        _ended?.SetResult();
+        _ended = null;
     }
+
+    /// <summary>Completes when the slot has finished the messages that it has now.</summary>
+    public Task WhenEnded() => (_ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     /// <summary>Removes and returns the messages that have not started.</summary>
     public InboundMessage[] TakeUnstarted() => _messages[Math.Min(Interlocked.Exchange(ref _next, Count), Count)..Count];
@@ -125,7 +137,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// </summary>
     private void SendAnswer(int index, ref AnswerPath? unflushed)
     {
-        var answers = _messages[index].Answers;
+        var answers = _messages[index].Answers?.Outlet;
         if (unflushed != answers)
         {
             unflushed?.Send(mayDefer: false);
@@ -153,7 +165,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 
     private async ValueTask AwaitHandlerAsync(ValueTask running)
     {
-        dispatcher.Suspend();
+        dispatcher.Suspend(this);
         try
         {
             await running.ConfigureAwait(false);

@@ -3,6 +3,9 @@ namespace Gossip.Messaging;
 /// <summary>The return path for answers (acknowledgements, replies and errors) to one sender. Thread-safe.</summary>
 internal abstract class AnswerPath
 {
+    /// <summary>The path that puts the answers on the network: this one, unless it only passes them on. Null if the sender is this node.</summary>
+    public virtual AnswerPath? Outlet => this;
+
     /// <summary>Records that a reliable message was handled. This has its own method because it is by far the most common answer.</summary>
     public abstract void AddHandled(ulong sequence);
 

@@ -1,39 +1,46 @@
 namespace Gossip.Messaging;
 
-/// <summary>
-/// An accepted message that is queued for its handler, with the state needed to answer it. This is a struct to avoid an allocation per message.
-/// </summary>
-internal readonly struct InboundMessage(
-    HandlerEntry handler,
-    MessageContext context,
-    MessageMode mode,
-    TimeSpan timeout,
-    long arrived,
-    AnswerPath? answers,
-    CancellationTokenSource? cancellation,
-    object? boxedSender = null)
+/// <summary>How a message arrived, and the state needed to answer it.</summary>
+/// <param name="Mode">The delivery mode.</param>
+/// <param name="Timeout">The time for which the sender waits for an answer, measured from <paramref name="Arrived"/>.</param>
+/// <param name="Arrived">The monotonic ticks at which the message arrived.</param>
+/// <param name="Answers">The return path for the acknowledgement or reply. Null for a best-effort message, which is not answered.</param>
+/// <param name="Cancellation">Fires when a request is cancelled or times out, or when the node stops. Null unless this is a request.</param>
+internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long Arrived, AnswerPath? Answers, CancellationTokenSource? Cancellation = null);
+
+/// <summary>An accepted message that is queued for its handler. This is a struct to avoid an allocation per message.</summary>
+/// <param name="handler">The handler.</param>
+/// <param name="context">The message.</param>
+/// <param name="arrival">How it arrived.</param>
+/// <param name="boxedSender">An already boxed copy of the sender to use as an ordering key, or null.</param>
+internal readonly struct InboundMessage(HandlerEntry handler, MessageContext context, in Arrival arrival, object? boxedSender = null)
 {
-    /// <summary>The handler that was registered when the message arrived.</summary>
     public HandlerEntry Handler { get; } = handler;
 
     public MessageContext Context { get; } = context;
 
-    public MessageMode Mode { get; } = mode;
-
-    /// <summary>The time for which the sender waits for an answer, measured from <see cref="Arrived"/>.</summary>
-    public TimeSpan Timeout { get; } = timeout;
-
-    /// <summary>The monotonic ticks at which the message arrived.</summary>
-    public long Arrived { get; } = arrived;
-
-    /// <summary>The return path for the acknowledgement or reply. Null for a best-effort message, which is not answered.</summary>
-    public AnswerPath? Answers { get; } = answers;
-
-    /// <summary>Fires when a request is cancelled or times out, or when the node stops. Null unless this is a request.</summary>
-    public CancellationTokenSource? Cancellation { get; } = cancellation;
+    public Arrival Arrival { get; } = arrival;
 
     /// <summary>The ordering key. A handler gets messages with equal keys one after the other. Null for unordered messages.</summary>
     public object? Key { get; } = handler.HasGates ? handler.KeyOf(context, boxedSender) : null;
 
-    public bool NeedsAnswer => Answers is not null;
+    /// <summary>The place in the queue that this message shares with its copies for other handlers, or null.</summary>
+    public SharedPlace? Shared { get; init; }
+
+    public AnswerPath? Answers => Arrival.Answers;
+}
+
+/// <summary>
+/// The one place in the queue of a message that goes to several handlers. A sender's window counts the message once, so the queue must not count each copy.
+/// Guarded by the lock of <see cref="HandlerDispatcher"/>.
+/// </summary>
+/// <param name="account">The handler against whose share of the queue the message counts.</param>
+/// <param name="copies">The number of handlers that get the message.</param>
+internal sealed class SharedPlace(HandlerEntry account, int copies)
+{
+    public HandlerEntry Account => account;
+
+    public int Unstarted { get; set; } = copies;
+
+    public int Unfinished { get; set; } = copies;
 }

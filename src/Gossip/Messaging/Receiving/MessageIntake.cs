@@ -11,6 +11,7 @@ internal sealed class MessageIntake(
     INodeContext host,
     MessageTypeRegistry types,
     HandlerTable handlers,
+    HandlerQueue queue,
     HandlerDispatcher dispatcher,
     HandlerDispatcher libraryDispatcher,
     HandlerInvocation invocation,
@@ -30,12 +31,12 @@ internal sealed class MessageIntake(
     /// Gets the inline handler of a message. An inline handler runs on the receiving thread, without being queued. Returns null when the message must be
     /// queued with <see cref="TryAccept"/>, for example because earlier messages for its handler are still queued.
     /// </summary>
-    public InlineHandler? FindInline(in Envelope envelope) =>
+    public HandlerEntry? FindInline(in Envelope envelope) =>
         envelope is { Mode: not MessageMode.Request, Compression: PayloadCompression.None, Parts.IsEmpty: true }
-        && handlers.Find(envelope.Type, MessageVerb.Message) is { Inline: { } inline, Unfinished: 0 }
+        && handlers.Find(envelope.Type, MessageVerb.Message) is { Inline: not null, Unfinished: 0 } handler
         && types.IsKnownCodec(envelope.Codec)
         && invocation.MayRunInline
-            ? inline
+            ? handler
             : null;
 
     /// <summary>
@@ -44,13 +45,25 @@ internal sealed class MessageIntake(
     /// </summary>
     public bool TryRunInline(in MessageOrigin origin, in Envelope envelope)
     {
-        if (FindInline(envelope) is not { } inline)
+        if (FindInline(envelope) is not { } handler)
         {
             return false;
         }
 
-        invocation.RunInline(inline, origin, envelope);
-        return true;
+        try
+        {
+            var isOpen = handler.BeginInline();
+            if (isOpen)
+            {
+                invocation.RunInline(handler.Inline!, origin, envelope);
+            }
+
+            return isOpen;
+        }
+        finally
+        {
+            handler.EndInline();
+        }
     }
 
     /// <summary>Whether a message must reach its handler after the earlier ones.</summary>
@@ -85,47 +98,49 @@ internal sealed class MessageIntake(
         }
 
         // The library's own requests have a separate dispatcher, so that they never wait behind application handlers.
-        var targetDispatcher = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary ? libraryDispatcher : dispatcher;
+        var isLibraryRequest = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary && handler!.Router is null;
+        var targetDispatcher = isLibraryRequest ? libraryDispatcher : dispatcher;
         if (!TryReadPayload(origin.Sender, envelope, targetDispatcher, handler!, out var payload, out var refusal))
         {
             Refuse(origin, envelope, refusal);
             return false;
         }
 
-        var needsAnswer = envelope.Mode != MessageMode.BestEffort;
+        var (id, needsAnswer) = (envelope.Address.Sequence, envelope.Mode != MessageMode.BestEffort);
+        var cancellation = envelope.Mode == MessageMode.Request
+            ? invocation.Requests.Open(new RequestKey(origin.Sender, id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
+            : null;
+        var arrival = new Arrival(envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation);
+        if (handler!.Router is { } route)
+        {
+            counters.CountReceived();
+            route(new RoutedMessage(origin.Sender, id, envelope.Created, envelope.ReadHeaders(), arrival, boxedSender), payload);
+            return true;
+        }
+
         var context = new MessageContext(types)
         {
             Sender = origin.Sender,
             Type = envelope.Type,
             Verb = verb,
-            Id = envelope.Address.Sequence,
+            Id = id,
             Created = envelope.Created,
             Delivery = needsAnswer ? Delivery.Reliable : Delivery.BestEffort,
             Headers = envelope.ReadHeaders(),
             Payload = payload,
         };
-        var cancellation = envelope.Mode == MessageMode.Request
-            ? invocation.Requests.Open(new RequestKey(origin.Sender, context.Id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
-            : null;
-        var message = new InboundMessage(
-            handler!, context, envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation, boxedSender);
-        if (targetDispatcher.TryEnqueue(message))
+        if (!targetDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival, boxedSender)))
         {
-            if (targetDispatcher == dispatcher)
-            {
-                counters.CountReceived(); // the metrics count only application messages
-            }
-
-            return true;
+            queue.Reject(origin.Sender, id, arrival, isLibraryRequest ? Answer.Refused(Refusal.Overloaded) : queue.GetRefusal(handler, context));
+            return false;
         }
 
-        if (!message.NeedsAnswer)
+        if (!isLibraryRequest)
         {
-            counters.CountDropped();
+            counters.CountReceived(); // the metrics count only application messages
         }
 
-        invocation.Finish(message, Answer.Refused(GetOverloadReason(targetDispatcher, handler!, context.Size)));
-        return false;
+        return true;
     }
 
     private Answer? GetRejection(in Envelope envelope, HandlerEntry? handler) => _stopping ? Answer.Refused(Refusal.Stopping)

@@ -17,35 +17,18 @@ internal sealed class BestEffortSender(
     MessagingCounters counters,
     QueueSpaceWaiter spaceWaiter)
 {
-    /// <summary>
-    /// Encodes a message for one member directly into a datagram, which is the most frequent case. Returns null when the message needs
-    /// <see cref="SendAsync(NodeId, int, in MessagePayload, SendOptions, CancellationToken)"/> instead.
-    /// </summary>
-    public SendResult? TrySendDirect(NodeId to, int type, in MessagePayload payload, SendOptions options)
-    {
-        if (host.View.Find(to) is not { IsLocal: false, IsPresent: true } member || options.Headers is not null
-            || FindOutbox(member, Envelope.BodySizeBound(payload, headers: null)) is not { } outbox
-            || (options.MayCompress && compression.ShouldCompress(payload)))
-        {
-            return null;
-        }
-
-        return outbox.TrySend(member, new LaneMessage(MessageMode.BestEffort, type, payload, MessageLimits.DefaultTimeout))
-            ? outbox.SentResult
-            : outbox.NotSentResult;
-    }
-
     /// <summary>Sends to one node. Completes at once, unless the message must travel on a connection whose send queue is full.</summary>
-    public ValueTask<SendResult> SendAsync(NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    public ValueTask<SendResult> SendAsync(
+        in Target.Recipient recipient, int type, in MessagePayload content, SendOptions options, CancellationToken cancellationToken)
     {
-        var view = host.View;
-        if (to == view.Local.Id)
+        if (options.Headers is null && recipient.Member is { IsPresent: true } member
+            && FindOutbox(member, Envelope.BodySizeBound(content, headers: null)) is { } outbox)
         {
-            return new ValueTask<SendResult>(new SendResult([]));
+            // The most frequent case is encoded directly into a datagram.
+            var isSent = outbox.TrySend(member, new LaneMessage(MessageMode.BestEffort, type, content, MessageLimits.DefaultTimeout));
+            return new(isSent ? outbox.SentResult : outbox.NotSentResult);
         }
 
-        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
-        var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
         var buffer = ArrayPool<byte>.Shared.Rent(Envelope.BodySizeBound(content, options.Headers));
         try
         {
@@ -60,7 +43,7 @@ internal sealed class BestEffortSender(
         }
     }
 
-    public async ValueTask<ImmutableArray<TargetResult>> SendAsync(
+    public async ValueTask<SendResult> SendAsync(
         ImmutableArray<Target.Recipient> recipients, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
     {
         var results = new TargetResult[recipients.Length];
@@ -83,7 +66,7 @@ internal sealed class BestEffortSender(
             await Task.WhenAll(waits).ConfigureAwait(false);
         }
 
-        return ImmutableCollectionsMarshal.AsImmutableArray(results);
+        return new SendResult(ImmutableCollectionsMarshal.AsImmutableArray(results));
 
         async Task WaitAsync(TargetResult[] results, int index, Target.Recipient recipient, DeliveryAddress address) =>
             results[index] = await SendFrameAsync(recipient, address, body, options, cancellationToken).ConfigureAwait(false);

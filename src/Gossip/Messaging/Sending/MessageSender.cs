@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
@@ -16,62 +16,90 @@ internal sealed class MessageSender(
     BestEffortSender bestEffort,
     SizeLimit maxMessage)
 {
+    private readonly ResolutionCache<object, ImmutableArray<Target.Recipient>> _targets = new();
+
     /// <summary>Sends the parts of large payloads, each as a request of this sender.</summary>
     public PartSender Parts => LazyInitializer.EnsureInitialized(
         ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
 
+    /// <summary>Gets the recipients of a target. A tag or filter is evaluated once for each view.</summary>
+    public ImmutableArray<Target.Recipient> Resolve(Target target) => target.Resolve(host, _targets);
+
+    /// <summary>Sends a message. Bad input throws at once, not through the returned task.</summary>
     public ValueTask<SendResult> SendAsync(
-        Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+        Target target, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        if (GossipTracing.HasListeners)
+        MessageLimits.Check(payload, options.Headers, options.Timeout, options.Delivery == Delivery.Reliable ? maxMessage : null);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (target.SingleNodeId is { IsNone: false } id)
         {
-            return SendTracedAsync(target, type, payload, options, cancellationToken);
+            var view = host.View;
+            return id == view.Local.Id
+                ? new(SendResult.Empty)
+                : SendAsync(Target.Recipient.Of(view, id).ResolveClient(host.Clients), type, payload, options, cancellationToken);
         }
 
-        if (target.SingleNodeId.IsNone || cancellationToken.IsCancellationRequested)
+        var recipients = Resolve(target);
+        return ReferenceEquals(target, Target.All) && !recipients.IsEmpty
+            ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
+            : SendAsync(recipients, type, payload, options, cancellationToken);
+    }
+
+    /// <summary>
+    /// Sends a checked message to recipients, and compresses it once for all. Unless the payload is too large for one frame, the message is queued when this
+    /// method returns, so calls keep their order, and the caller may reuse the payload's memory.
+    /// </summary>
+    public ValueTask<SendResult> SendAsync(
+        ImmutableArray<Target.Recipient> recipients, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    {
+        if (recipients.Length <= 1)
         {
-            return SendToRecipientsAsync(target, type, payload, options, cancellationToken);
+            return recipients.IsEmpty ? new(SendResult.Empty) : SendAsync(recipients.ItemRef(0), type, payload, options, cancellationToken);
         }
 
-        SendResult? sent;
-        try
+        var content = options.MayCompress ? compression.CompressFor(recipients, payload) : payload;
+        if (options.Delivery == Delivery.BestEffort)
         {
-            if (options.Delivery == Delivery.Reliable)
-            {
-                MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
-                return PartSender.IsLarge(payload)
-                    ? SendToRecipientsAsync(target, type, payload, options, cancellationToken)
-                    : SendReliablyAsync(target.SingleNodeId, type, payload, options, cancellationToken);
-            }
-
-            // A best-effort send usually completes as soon as the message is passed to the network. Nothing outlives the call, so nothing is allocated.
-            MessageLimits.Check(payload, options.Headers, options.Timeout);
-            sent = bestEffort.TrySendDirect(target.SingleNodeId, type, payload, options);
-            if (sent is null)
-            {
-                return bestEffort.SendAsync(target.SingleNodeId, type, payload, options, cancellationToken);
-            }
-        }
-        catch (Exception e)
-        {
-            return ValueTask.FromException<SendResult>(e); // like the async paths, report errors through the returned task
+            return bestEffort.SendAsync(recipients, EncodeForAll(MessageMode.BestEffort, type, content, options, default), options, cancellationToken);
         }
 
-        return new ValueTask<SendResult>(sent);
+        if (PartSender.IsLarge(content))
+        {
+            return SendLargeAsync(recipients, type, content, options, cancellationToken);
+        }
+
+        var message = Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default);
+        var sends = new ValueTask<SendResult>[recipients.Length];
+        for (var i = 0; i < sends.Length; i++)
+        {
+#pragma warning disable CA2012 // CombineAsync awaits each once
+            sends[i] = SendReliablyAsync(recipients.ItemRef(i), message, options, options.Timeout, cancellationToken);
+#pragma warning restore CA2012
+        }
+
+        return CombineAsync(sends);
+    }
+
+    private ValueTask<SendResult> SendAsync(
+        in Target.Recipient recipient, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    {
+        var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
+        return options.Delivery == Delivery.BestEffort ? bestEffort.SendAsync(recipient, type, content, options, cancellationToken)
+            : PartSender.IsLarge(content) ? SendLargeAsync([recipient], type, content, options, cancellationToken)
+            : SendReliablyAsync(
+                recipient, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, options.Timeout, cancellationToken);
     }
 
     /// <summary>
     /// Sends a small message to one node without waiting for anything. Returns false when there is no room for it, and null when only
-    /// <see cref="SendAsync"/> can send it.
+    /// <c>SendAsync</c> can send it.
     /// </summary>
     /// <param name="to">The node.</param>
     /// <param name="type">The type number.</param>
     /// <param name="payload">The content.</param>
     /// <param name="options">The options, of which only the timeout is used.</param>
-    /// <param name="hasMiddlewareOrMetrics">
-    /// Whether outbound middleware or metrics are active. The message must then take the normal send path, which runs them.
-    /// </param>
-    public bool? TryPost(NodeId to, int type, in MessagePayload payload, SendOptions options, bool hasMiddlewareOrMetrics)
+    /// <param name="isObserved">Whether middleware, a span or a histogram must see the message, so that it must take the normal path.</param>
+    public bool? TryPost(NodeId to, int type, in MessagePayload payload, SendOptions options, bool isObserved)
     {
         var view = host.View;
         var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
@@ -80,7 +108,7 @@ internal sealed class MessageSender(
             return null;
         }
 
-        if (hasMiddlewareOrMetrics || GossipTracing.HasListeners || PartSender.IsLarge(payload))
+        if (isObserved || PartSender.IsLarge(payload))
         {
             return peer.HasRoomToPost ? null : false;
         }
@@ -115,29 +143,6 @@ internal sealed class MessageSender(
 
     /// <summary>Sends a request to one node. Cancellation by the caller is passed on to the remote handler.</summary>
     public ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
-        NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken) => GossipTracing.HasListeners
-        ? RequestTracedAsync(to, type, payload, options, cancellationToken)
-        : RequestOneAsync(to, type, payload, options, cancellationToken);
-
-    private async ValueTask<(NodeInstance Target, Answer Answer)> RequestTracedAsync(
-        NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
-    {
-        using var activity = GossipTracing.StartSend("gossip.request", type, ActivityKind.Client);
-        try
-        {
-            var (target, answer) = await RequestOneAsync(
-                to, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
-            GossipTracing.SetOutcome(activity, answer.Outcome, answer.Error);
-            return (target, answer);
-        }
-        catch (Exception e)
-        {
-            GossipTracing.Fail(activity, e);
-            throw;
-        }
-    }
-
-    private ValueTask<(NodeInstance Target, Answer Answer)> RequestOneAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
@@ -204,21 +209,6 @@ internal sealed class MessageSender(
         }
     }
 
-    /// <summary>Sends a reliable message that fits in one frame to one node. This is the most common case, so it avoids allocations.</summary>
-    private ValueTask<SendResult> SendReliablyAsync(NodeId to, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        var view = host.View;
-        if (to == view.Local.Id)
-        {
-            return new ValueTask<SendResult>(new SendResult([]));
-        }
-
-        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
-        var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
-        return SendReliablyAsync(
-            recipient, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, options.Timeout, cancellationToken);
-    }
-
     private ValueTask<SendResult> SendReliablyAsync(
         in Target.Recipient recipient, in LaneMessage message, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -232,38 +222,25 @@ internal sealed class MessageSender(
             : fallback.SendAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
     }
 
-    private async ValueTask<SendResult> SendTracedAsync(
-        Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private static async ValueTask<SendResult> CombineAsync(ValueTask<SendResult>[] sends)
     {
-        using var activity = GossipTracing.StartSend("gossip.send", type, ActivityKind.Producer);
-        try
+        var results = new TargetResult[sends.Length];
+        for (var i = 0; i < results.Length; i++)
         {
-            var result = await SendToRecipientsAsync(
-                target, type, payload, options with { Headers = GossipTracing.Inject(activity, options.Headers) }, cancellationToken).ConfigureAwait(false);
-            var firstFailure = result.Targets.FirstOrDefault(static target => !target.Succeeded);
-            GossipTracing.SetOutcome(activity, firstFailure.Outcome, firstFailure.Error);
-            return result;
+            results[i] = (await sends[i].ConfigureAwait(false)).Targets[0];
         }
-        catch (Exception e)
-        {
-            GossipTracing.Fail(activity, e);
-            throw;
-        }
+
+        return new SendResult(ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
 
-    private async ValueTask<SendResult> SendToRecipientsAsync(
-        Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private async ValueTask<SendResult> BroadcastAsync(
+        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        MessageLimits.Check(payload, options.Headers, options.Timeout, options.Delivery == Delivery.Reliable ? maxMessage : null);
-        cancellationToken.ThrowIfCancellationRequested();
-        var recipients = target.Select(host).ToImmutableArray();
-        if (recipients.IsEmpty)
-        {
-            return new SendResult([]);
-        }
-
-        var result = await SendToRecipientsAsync(target, recipients, type, payload, options, cancellationToken).ConfigureAwait(false);
-        if (ReferenceEquals(target, Target.All) && host.Hooks.Wants(typeof(BroadcastSent)))
+        var result = options.Delivery == Delivery.BestEffort
+            && await bestEffort.TryBroadcastAsync(type, payload, options, cancellationToken).ConfigureAwait(false) is { } outcome
+                ? new SendResult([.. recipients.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))])
+                : await SendAsync(recipients, type, payload, options, cancellationToken).ConfigureAwait(false);
+        if (host.Hooks.Wants(typeof(BroadcastSent)))
         {
             host.Hooks.Publish(new BroadcastSent(type, payload.Size, result));
         }
@@ -271,40 +248,10 @@ internal sealed class MessageSender(
         return result;
     }
 
-    private async ValueTask<SendResult> SendToRecipientsAsync(
-        Target target,
-        ImmutableArray<Target.Recipient> recipients,
-        int type,
-        MessagePayload payload,
-        SendOptions options,
-        CancellationToken cancellationToken)
-    {
-        if (options.Delivery == Delivery.Reliable)
-        {
-            var content = CompressForRecipients();
-            var list = Parts.CreatePartList(content);
-            var body = EncodeForAll(MessageMode.Reliable, type, content, options, list);
-            return new SendResult(list.IsEmpty
-                ? await SendReliablyToRecipientsAsync(recipients, body, options, cancellationToken).ConfigureAwait(false)
-                : await SendLargeAsync(recipients, list, content, body, options, cancellationToken).ConfigureAwait(false));
-        }
-
-        if (ReferenceEquals(target, Target.All)
-            && await bestEffort.TryBroadcastAsync(type, payload, options, cancellationToken).ConfigureAwait(false) is { } outcome)
-        {
-            return new SendResult([.. recipients.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))]);
-        }
-
-        var message = EncodeForAll(MessageMode.BestEffort, type, CompressForRecipients(), options, default);
-        return new SendResult(await bestEffort.SendAsync(recipients, message, options, cancellationToken).ConfigureAwait(false));
-
-        MessagePayload CompressForRecipients() => options.MayCompress ? compression.CompressFor(recipients, payload) : payload;
-    }
-
     private ReadOnlyMemory<byte> EncodeForAll(MessageMode mode, int type, in MessagePayload payload, SendOptions options, PartList list) =>
         Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout, list);
 
-    /// <summary>Prepares a message for one node. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
+    /// <summary>Prepares a message. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
     private LaneMessage Encode(
         MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList list) =>
         headers is null && list.IsEmpty
@@ -333,15 +280,12 @@ internal sealed class MessageSender(
     /// Sends a message that is too large for one frame. Each target first gets the parts of the payload, and then the message itself, which carries
     /// the tail of the payload.
     /// </summary>
-    private async Task<ImmutableArray<TargetResult>> SendLargeAsync(
-        ImmutableArray<Target.Recipient> recipients,
-        PartList list,
-        MessagePayload payload,
-        ReadOnlyMemory<byte> body,
-        SendOptions options,
-        CancellationToken cancellationToken)
+    private async ValueTask<SendResult> SendLargeAsync(
+        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        return [.. await Task.WhenAll(recipients.Select(SendAsync)).ConfigureAwait(false)];
+        var list = Parts.CreatePartList(payload);
+        var body = EncodeForAll(MessageMode.Reliable, type, payload, options, list);
+        return new SendResult([.. await Task.WhenAll(recipients.Select(SendAsync)).ConfigureAwait(false)]);
 
         async Task<TargetResult> SendAsync(Target.Recipient recipient)
         {
@@ -356,12 +300,5 @@ internal sealed class MessageSender(
                 : (await SendReliablyAsync(recipient, new LaneMessage(body), options, partsResult.TimeLeft, cancellationToken)
                     .ConfigureAwait(false)).Targets[0];
         }
-    }
-
-    private async Task<ImmutableArray<TargetResult>> SendReliablyToRecipientsAsync(
-        ImmutableArray<Target.Recipient> recipients, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
-    {
-        var sends = recipients.Select(recipient => SendReliablyAsync(recipient, new LaneMessage(body), options, options.Timeout, cancellationToken).AsTask());
-        return [.. (await Task.WhenAll(sends).ConfigureAwait(false)).Select(static result => result.Targets[0])];
     }
 }

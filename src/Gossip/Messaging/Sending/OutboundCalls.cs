@@ -3,123 +3,58 @@ using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
-/// <summary>The way of an application's messages and requests: metrics, then the outbound middleware, then <see cref="MessageSender"/>.</summary>
+/// <summary>Starts the application's messages and requests on their <see cref="OutboundPath{TOptions, TResult}"/>.</summary>
 internal sealed class OutboundCalls(INodeContext host, MessagingService messaging)
 {
     private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
 
     private readonly OutboundPipeline _outbound = messaging.Outbound;
     private readonly MessageSender _sender = messaging.Sender;
-    private readonly MessagingInstruments? _instruments = messaging.Counters.Instruments;
+    private readonly MessagingInstruments _instruments = messaging.Instruments;
+    private readonly SendPath _sends = new(messaging);
+    private readonly RequestPath _requests = new(messaging);
 
     public ValueTask<SendResult> SendCoreAsync(
         Target target, int type, MessagePayload payload, SendOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(target);
         messaging.ThrowIfStopping();
-        options ??= SendOptions.Default;
-        return _instruments is { IsEnabled: true } instruments
-            ? SendMeasuredAsync(instruments, target, type, payload, options, cancellationToken)
-            : SendUnmeasuredAsync(target, type, payload, options, cancellationToken);
+        var sending = _sends.RunAsync(new(target, Topic: null, type, payload, options ?? SendOptions.Default), cancellationToken);
+
+        // Only a send to one node has ever been a pooled task. Programs may block on the others, or await them twice.
+        return target.IsSingleNode ? sending : sending.Preserve();
     }
 
-    /// <summary>Measures a send. This is a separate method, so that only measured messages allocate the lambda's closure.</summary>
-    private ValueTask<SendResult> SendMeasuredAsync(
-        MessagingInstruments instruments, Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    public Task<MessagePayload> RequestCoreAsync(NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
     {
-        return instruments.MeasureAsync(() => SendUnmeasuredAsync(target, type, payload, options, cancellationToken), ErrorOf, "send", type, payload.Size);
-
-        static string? ErrorOf(SendResult result) =>
-            result.Succeeded || result.IsEmpty ? null : result.Targets.First(static target => !target.Succeeded).Outcome.ToString();
-    }
-
-    private ValueTask<SendResult> SendUnmeasuredAsync(
-        Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
-        _outbound.IsEmpty
-            ? _sender.SendAsync(target, type, payload, options, cancellationToken)
-            : SendThroughMiddlewareAsync(target, type, payload, options, cancellationToken);
-
-    private async ValueTask<SendResult> SendThroughMiddlewareAsync(
-        Target target, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        var message = new OutboundMessage
+        try
         {
-            Target = target,
-            Type = type,
-            Verb = MessageVerb.Message,
-            Payload = payload,
-            Headers = options.Headers,
-            Delivery = options.Delivery,
-            Timeout = options.Timeout,
-        };
-        var result = await _outbound.RunAsync(message, SendAsync, cancellationToken).ConfigureAwait(false);
-        return result.Result
-            ?? throw new InvalidOperationException(
-                "An outbound middleware returned no SendResult for a message. Return the result of next, or an OutboundResult with a SendResult.");
-
-        async ValueTask<OutboundResult> SendAsync(OutboundMessage message, CancellationToken token) => new(await _sender.SendAsync(
-            message.Target,
-            MessageTypeNumber.Checked(message.Type),
-            message.Payload,
-            options with { Headers = message.Headers, Delivery = message.Delivery, Timeout = message.Timeout },
-            token).ConfigureAwait(false));
-    }
-
-    public Task<MessagePayload> RequestCoreAsync(NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
-        _instruments is { IsEnabled: true } instruments
-            ? RequestMeasuredAsync(instruments, to, type, payload, options, cancellationToken)
-            : RequestUnmeasuredAsync(to, type, payload, options, cancellationToken);
-
-    private Task<MessagePayload> RequestMeasuredAsync(
-        MessagingInstruments instruments, NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
-        instruments.MeasureAsync(
-            () => new ValueTask<MessagePayload>(RequestUnmeasuredAsync(to, type, payload, options, cancellationToken)),
-            static _ => null,
-            "request",
-            type,
-            payload.Size).AsTask();
-
-    private async Task<MessagePayload> RequestUnmeasuredAsync(
-        NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
-    {
-        messaging.ThrowIfStopping();
-        options ??= RequestOptions.Default;
-        if (_outbound.IsEmpty)
+            messaging.ThrowIfStopping();
+        }
+        catch (GossipException e)
         {
-            return await _sender.RequestReplyAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
+            return Task.FromException<MessagePayload>(e);
         }
 
-        var message = new OutboundMessage
-        {
-            Target = Target.Node(to),
-            Type = type,
-            Verb = MessageVerb.Request,
-            Payload = payload,
-            Headers = options.Headers,
-            Delivery = Delivery.Reliable,
-            Timeout = options.Timeout,
-        };
-        return (await _outbound.RunAsync(message, RequestAsync, cancellationToken).ConfigureAwait(false)).Reply;
-
-        async ValueTask<OutboundResult> RequestAsync(OutboundMessage message, CancellationToken token) => new(await _sender.RequestReplyAsync(
-            message.Target.SingleNodeId is { IsNone: false } node
-                ? node
-                : throw new InvalidOperationException(
-                    "An outbound middleware changed the target of a request to something other than a single node. Use Target.Node(id)."),
-            MessageTypeNumber.Checked(message.Type),
-            message.Payload,
-            options with { Headers = message.Headers, Timeout = message.Timeout },
-            token).ConfigureAwait(false));
+        return _requests.RunAsync(new(Target.Node(to), Topic: null, type, payload, options ?? RequestOptions.Default), cancellationToken).AsTask();
     }
 
     /// <summary>
     /// Queues a message without waiting. Returns false when the queue is full. Returns null when the message must go through <c>SendAsync</c>, because of
-    /// middleware, metrics, tracing, its size or its target.
+    /// middleware, tracing, its size or its target, or because the metrics take it as a sample.
     /// </summary>
     public bool? TryPostDirect(NodeId to, int type, in MessagePayload payload)
     {
         messaging.ThrowIfStopping();
-        return _sender.TryPost(to, type, payload, PostOptions, hasMiddlewareOrMetrics: !_outbound.IsEmpty || _instruments is { IsEnabled: true });
+        var series = _instruments.Find(MessageOperation.Send, type, topic: null);
+        var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true };
+        var isPosted = _sender.TryPost(to, type, payload, PostOptions, isObserved);
+        if (isPosted == true)
+        {
+            series?.CountCall();
+        }
+
+        return isPosted;
     }
 
     public bool PostViaSend(NodeId to, int type, MessagePayload payload)
@@ -138,7 +73,7 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
     {
         ArgumentNullException.ThrowIfNull(target);
         messaging.ThrowIfStopping();
-        var id = target.SingleNodeId.IsNone ? Target.Random(target).Select(host.View).FirstOrDefault().Instance.Id : target.SingleNodeId;
+        var id = target.SingleNodeId.IsNone ? _sender.Resolve(Target.Random(target)).FirstOrDefault().Instance.Id : target.SingleNodeId;
         return id.IsNone ? throw new MemberUnreachableException("No other member matches the target of the request. Check the members' tags and states.") : id;
     }
 

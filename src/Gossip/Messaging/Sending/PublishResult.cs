@@ -20,7 +20,8 @@ public readonly record struct PublishedTarget(NodeInstance Target, string? Queue
 public sealed class PublishResult
 {
     /// <summary>Creates a result from the outcome at each subscriber.</summary>
-    public PublishResult(params ImmutableArray<PublishedTarget> targets) => Targets = targets.IsDefault ? [] : targets;
+    public PublishResult(params ImmutableArray<PublishedTarget> targets) =>
+        (Targets, Succeeded) = targets.IsDefault ? ([], true) : (targets, targets.All(static target => target.Succeeded));
 
     /// <summary>
     /// The outcomes. The nodes that subscribe without a queue group come first, ordered by node id. One outcome for each queue group follows.
@@ -34,7 +35,7 @@ public sealed class PublishResult
     /// Whether the publication succeeded at every subscriber. True if there was no subscriber, whereas <see cref="SendResult.Succeeded"/> is false without a
     /// target.
     /// </summary>
-    public bool Succeeded => Targets.All(static target => target.Succeeded);
+    public bool Succeeded { get; }
 
     /// <summary>Formats the outcome at each subscriber, for display and logging.</summary>
     /// <returns>The text, in the same format as <see cref="SendResult.ToString"/>.</returns>

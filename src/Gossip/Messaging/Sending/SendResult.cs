@@ -64,6 +64,8 @@ public sealed class SendResult
     public override string ToString() =>
         IsEmpty ? "no target" : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
 
+    internal static SendResult Empty { get; } = new([]);
+
     internal static string Describe(NodeInstance target, SendOutcome outcome, string? error) =>
         error is null ? $"{target}: {outcome}" : $"{target}: {outcome} ({UntrustedText.Clean(error)})";
 }

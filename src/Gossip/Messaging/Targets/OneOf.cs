@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
@@ -17,11 +18,15 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
     /// <summary>Chooses a random recipient. It hashes the call counter, because a shared random number generator would need a lock.</summary>
     public static OneOf CreateRandom(Target among, ulong seed) => new(among, (call, count) => (int)(SeededRandom.Mix(seed + call) % (ulong)count));
 
-    internal override IEnumerable<Recipient> Select(ClusterView view)
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) =>
+        Choose(among.Resolve(host, cache));
+
+    internal override IEnumerable<Recipient> Select(ClusterView view) => Choose([.. among.Select(view)]);
+
+    private ImmutableArray<Recipient> Choose(ImmutableArray<Recipient> all)
     {
-        var present = among.Select(view).Where(static recipient => recipient.Member is { IsPresent: true }).ToImmutableArray();
-        var alive = present.Where(static recipient => recipient.Member!.State == MemberState.Alive).ToImmutableArray();
-        var candidates = alive.IsEmpty ? present : alive;
+        var alive = all.RemoveAll(static recipient => recipient.Member is not { State: MemberState.Alive }); // usually the same array
+        var candidates = alive.IsEmpty ? all.RemoveAll(static recipient => recipient.Member is not { IsPresent: true }) : alive;
         return candidates.IsEmpty ? [] : [candidates[choose((ulong)Interlocked.Increment(ref _calls), candidates.Length)]];
     }
 }

@@ -47,7 +47,7 @@ public abstract class Target
     public static Target Tag(string tag)
     {
         ArgumentException.ThrowIfNullOrEmpty(tag);
-        return new Filtered(member => member.HasTag(tag));
+        return new Tagged(tag);
     }
 
     /// <summary>Creates a target for all present members with at least one of several tags. Each member gets the message once.</summary>
@@ -124,11 +124,16 @@ public abstract class Target
     [Obsolete("Use RoundRobin.")]
     public static Target NextOne(Target among) => RoundRobin(among);
 
+    internal bool IsSingleNode => this is SingleNode;
+
     /// <summary>The node id if the target was created with <see cref="Node"/>, otherwise the default value.</summary>
     internal virtual NodeId SingleNodeId => default;
 
     /// <summary>Gets the recipients of a message: members, and any connected clients that the target lists by id.</summary>
     internal IEnumerable<Recipient> Select(INodeContext host) => Select(host.View).Select(recipient => recipient.ResolveClient(host.Clients));
+
+    /// <summary>Gets the same as <see cref="Select(INodeContext)"/>. A target that depends only on the view keeps the result in the cache.</summary>
+    internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) => [.. Select(host)];
 
     /// <summary>Gets the recipients ordered by node id, excluding this node.</summary>
     internal abstract IEnumerable<Recipient> Select(ClusterView view);
@@ -173,18 +178,49 @@ public abstract class Target
         internal override IEnumerable<Recipient> Select(ClusterView view) => id == view.Local.Id ? [] : [Recipient.Of(view, id)];
     }
 
-    private sealed class Filtered(Func<ClusterMember, bool> condition) : Target
+    /// <summary>Selects the present members that meet a condition.</summary>
+    private abstract class Members : Target
     {
+        /// <summary>Equal for targets that select the same members.</summary>
+        protected virtual object Key => this;
+
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache)
+        {
+            var view = host.View;
+            var known = cache.For(view, changes: 0);
+            if (!known.TryGet(Key, out var recipients))
+            {
+                recipients = [.. Select(view)];
+                known.Add(Key, recipients, recipients.Length);
+            }
+
+            return recipients;
+        }
+
         internal override IEnumerable<Recipient> Select(ClusterView view)
         {
             foreach (var member in view.Members)
             {
-                if (member.IsPresent && member.Id != view.Local.Id && condition(member))
+                if (member.IsPresent && member.Id != view.Local.Id && Includes(member))
                 {
                     yield return new Recipient(member);
                 }
             }
         }
+
+        protected abstract bool Includes(ClusterMember member);
+    }
+
+    private sealed class Tagged(string tag) : Members
+    {
+        protected override object Key => tag; // programs often create this target anew for each message
+
+        protected override bool Includes(ClusterMember member) => member.HasTag(tag);
+    }
+
+    private sealed class Filtered(Func<ClusterMember, bool> condition) : Members
+    {
+        protected override bool Includes(ClusterMember member) => condition(member);
     }
 
     private sealed class NodeList(ImmutableSortedSet<NodeId> ids) : Target

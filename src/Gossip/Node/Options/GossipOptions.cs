@@ -235,7 +235,7 @@ public class GossipOptions
 
     /// <summary>
     /// The time limit for a shutdown. Within this time, the node drains handlers and reliable messages, and leaves the cluster. It must be greater than
-    /// zero and at most an hour. Default: 10 s.
+    /// zero and at most an hour. It also limits how long disposing a handler or subscription waits for its running calls. Default: 10 s.
     /// </summary>
     public TimeSpan StopTimeout { get; set; } = TimeSpan.FromSeconds(DefaultStopSeconds);
 

@@ -21,7 +21,7 @@ internal sealed class NodeMeter(Meter meter) : IDisposable
     public void Counter(string name, string unit, string description, Func<long> read) => Counter<long>(name, unit, description, () => [(read(), [])]);
 
     /// <summary>Adds a counter with one measurement for each set of further tags.</summary>
-    public void Counter<T>(string name, string unit, string description, Func<IEnumerable<(T Value, Tag[] Tags)>> read)
+    public Instrument Counter<T>(string name, string unit, string description, Func<IEnumerable<(T Value, Tag[] Tags)>> read)
         where T : struct => meter.CreateObservableCounter(name, () => Measure(read), unit, description);
 
     public void Gauge(string name, string unit, string description, Func<long> read) => Gauge(name, unit, description, () => [(read(), [])]);

@@ -134,7 +134,8 @@ public sealed partial class DiagnosticsTests
         await Awaiting.UntilAsync(() => spans.Count(span => span.TraceId == root.TraceId) == 2);
         var (sent, handled) = (Find("gossip.send"), Find("gossip.handle"));
         Assert.Equal((root.SpanId, sent.SpanId), (sent.ParentSpanId, handled.ParentSpanId));
-        Assert.All([sent, handled], static span => Assert.Equal((ActivityStatusCode.Error, "Failed"), (span.Status, span.GetTagItem("error.type"))));
+        Assert.All([sent, handled], static span => Assert.Equal((ActivityStatusCode.Error, "t"), (span.Status, span.GetTagItem("messaging.destination.name"))));
+        Assert.Equal(("Failed", "System.FormatException"), (sent.GetTagItem("error.type"), handled.GetTagItem("error.type")));
 
         Activity Find(string name) => Assert.Single(spans, span => span.TraceId == root.TraceId && span.OperationName == name);
     }

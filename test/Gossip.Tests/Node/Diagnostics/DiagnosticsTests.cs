@@ -117,7 +117,7 @@ public sealed partial class DiagnosticsTests
             },
         };
         listener.Start();
-        await using var node = GossipNode.Create(new GossipOptions());
+        await using var cluster = await LocalCluster.StartAsync(1); // some instruments appear at the start
 
         var documented = RepositoryFile.Read("docs", "monitoring.md").Split("| Metric | Meaning |\n|---|---|\n")[1].Split("\n\n")[0]
             .Split('\n').Select(static row => row.Split('|', StringSplitOptions.TrimEntries)).Select(static cells => $"{cells[1]} {cells[2]}");

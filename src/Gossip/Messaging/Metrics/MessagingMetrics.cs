@@ -26,6 +26,6 @@ internal static class MessagingMetrics
         meter.Gauge("gossip.handlers.running", "{handler}", "Handler calls in progress.", () => messages.RunningHandlers);
         meter.Gauge("gossip.messages.pending", "{message}", "Sent reliable messages and requests that are waiting for an answer.", () => messages.InFlight);
         meter.Gauge("gossip.handlers.waiting", "{message}", "Received messages that are queued for a handler.", MessagingInstruments.TypeTag,
-            () => messages.Handlers.Waiting.Select(handler => (counters.Instruments!.LabelOf(handler.Type), handler.Waiting)));
+            () => messages.WaitingByType.Select(handler => (messages.Instruments.LabelOf(handler.Type), handler.Waiting)));
     }
 }

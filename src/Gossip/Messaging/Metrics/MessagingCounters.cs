@@ -12,9 +12,7 @@ internal sealed class MessagingCounters
     private long _retries;
     private long _relayed;
     private long _packed;
-
-    /// <summary>The histograms, or null if there are none.</summary>
-    public MessagingInstruments? Instruments { get; init; }
+    private long _delivered;
 
     /// <summary>The messages and requests that were sent, counted once per target. A broadcast by gossip counts only once.</summary>
     public long Sent => Interlocked.Read(ref _sent);
@@ -46,6 +44,11 @@ internal sealed class MessagingCounters
     /// The best-effort messages that were packed into shared datagrams. This count is also an upper bound for the sequence numbers in those datagrams.
     /// </summary>
     public long Packed => Interlocked.Read(ref _packed);
+
+    /// <summary>The publications handled on this node, counted once for each subscription that handled them.</summary>
+    public long Delivered => Interlocked.Read(ref _delivered);
+
+    public void CountDelivered() => Interlocked.Increment(ref _delivered);
 
     public void CountPacked(int messages) => Interlocked.Add(ref _packed, messages);
 

@@ -1,0 +1,78 @@
+using Gossip.Runtime;
+
+namespace Gossip.Messaging;
+
+/// <summary>The one way to the application's handlers and subscriptions, for what other nodes send and for the node's own publications. Thread-safe.</summary>
+/// <param name="host">The node.</param>
+/// <param name="dispatcher">Queues and runs the messages.</param>
+/// <param name="invocation">Answers the messages.</param>
+/// <param name="counters">The counters.</param>
+/// <param name="patience">
+/// The longest time that a disposal waits for running calls. It has a limit, because a call may wait for something that follows the disposal.
+/// </param>
+internal sealed class HandlerQueue(
+    INodeContext host, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessagingCounters counters, TimeSpan patience)
+{
+    /// <summary>Queues a message. Returns false, without answering, if there is no room or the handler is closed.</summary>
+    public bool TryEnqueue(in InboundMessage message) => dispatcher.TryEnqueue(message);
+
+    /// <inheritdoc cref="HandlerDispatcher.TryShare"/>
+    public SharedPlace? TryShare(HandlerEntry account, int size, int copies) => dispatcher.TryShare(account, size, copies);
+
+    /// <summary>Gets the answer to a message that a handler did not accept.</summary>
+    public Answer GetRefusal(HandlerEntry handler, MessageContext context) => !handler.IsClosed
+        ? Answer.Refused(dispatcher.GetRefusalReason(handler, context.Size) ?? Refusal.Overloaded)
+        : context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
+
+    /// <summary>Answers a message that reaches no handler.</summary>
+    public void Reject(NodeInstance sender, ulong id, in Arrival arrival, in Answer answer)
+    {
+        if (arrival.Answers is null)
+        {
+            counters.CountDropped();
+        }
+
+        invocation.Finish(sender, id, arrival, answer);
+    }
+
+    /// <summary>Closes a handler, and answers its messages that have not begun.</summary>
+    /// <param name="handler">The handler.</param>
+    /// <param name="passOn">Gives such a message to another handler, and returns whether one took it.</param>
+    /// <returns>A task that completes when the handler's calls have ended, apart from the call that closes it. It is cancelled if an inline call hangs.</returns>
+    public Task Close(HandlerEntry handler, Func<InboundMessage, bool>? passOn = null)
+    {
+        var (unstarted, ended) = dispatcher.Close(handler, HandlerSlot.Current);
+        foreach (var message in unstarted.Where(message => passOn?.Invoke(message) != true))
+        {
+            Reject(message.Context.Sender, message.Context.Id, message.Arrival, GetRefusal(handler, message.Context));
+            message.Answers?.Outlet?.Send(mayDefer: false);
+        }
+
+        Interlocked.MemoryBarrier(); // see HandlerEntry.BeginInline
+        return !handler.RunsInline || HandlerInvocation.IsInInlineHandler || SpinWait.SpinUntil(() => !handler.RunsInline, patience)
+            ? ended
+            : Task.FromCanceled(new CancellationToken(canceled: true));
+    }
+
+    /// <summary>Waits for the result of <see cref="Close"/>. <paramref name="name"/> names the handler in the log.</summary>
+    public async Task WaitAsync(Task ended, string name)
+    {
+        await ended.WaitAsync(patience, host.TimeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        WarnUnlessEnded(ended, name);
+    }
+
+    /// <summary>Like <see cref="WaitAsync"/>, but in real time and without a timer, which would need a free thread of the pool.</summary>
+    public void Wait(Task ended, string name)
+    {
+        _ = ended.IsCompleted || ended.Wait(patience);
+        WarnUnlessEnded(ended, name);
+    }
+
+    private void WarnUnlessEnded(Task ended, string name)
+    {
+        if (!ended.IsCompletedSuccessfully)
+        {
+            host.Logger.DisposalTimedOut(name, patience);
+        }
+    }
+}

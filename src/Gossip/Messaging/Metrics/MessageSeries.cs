@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Messaging;
+
+/// <summary>
+/// The calls that have the same labels. All are counted. Recording a call in the histograms costs about as much as sending it, so they get all failures, the
+/// first <see cref="FullRate"/> calls of each second, and a sample of the rest. Thread-safe: a race only shifts the sample.
+/// </summary>
+internal sealed class MessageSeries(INodeContext host, Histogram<double> durations, Histogram<long> sizes, KeyValuePair<string, object?>[] tags)
+{
+    public const int FullRate = 1000;
+
+    /// <summary>The distance between sampled calls. A prime, so that calls which repeat in a cycle are all sampled in turn.</summary>
+    public const int Stride = 127;
+
+    private long _count;
+    private long _sampledUpTo = FullRate;
+    private long _secondEndsAt = long.MinValue;
+
+    /// <summary>The type of the first call. Others can differ, if they share the label of all types beyond the limit.</summary>
+    public required int Type { get; init; }
+
+    /// <inheritdoc cref="Type"/>
+    public required string? Topic { get; init; }
+
+    public KeyValuePair<string, object?>[] Tags => tags;
+
+    public long Count => Volatile.Read(ref _count);
+
+    /// <summary>Whether the next call goes into the histograms.</summary>
+    public bool IsSampleDue => IsSampled(Count + 1);
+
+    /// <summary>Counts a call, and returns whether it goes into the histograms.</summary>
+    public bool CountCall() => IsSampled(Interlocked.Increment(ref _count));
+
+    /// <summary>Counts a call that begins at the monotonic time <paramref name="now"/>.</summary>
+    public CallMeasurement Begin(int size, long now) => new(this, now, size, CountCall());
+
+    public void Record(long started, int size, string? error)
+    {
+        var now = host.TimeProvider.GetTicks();
+        if (now >= _secondEndsAt)
+        {
+            (_secondEndsAt, _sampledUpTo) = (now + TimeSpan.TicksPerSecond, Count + FullRate);
+        }
+
+        var all = new TagList(tags) { host.Meter.NodeTag };
+        sizes.Record(size, all);
+        if (error is not null)
+        {
+            all.Add("error.type", error);
+        }
+
+        durations.Record(TimeSpan.FromTicks(now - started).TotalSeconds, all);
+    }
+
+    private bool IsSampled(long number) => number <= _sampledUpTo || number % Stride == 0;
+}
+
+/// <summary>A running call of a <see cref="MessageSeries"/>. The default value measures nothing.</summary>
+internal readonly struct CallMeasurement(MessageSeries? series, long started, int size, bool isSampled)
+{
+    /// <summary>Ends the call. <paramref name="error"/> is the kind of its failure, or null.</summary>
+    public void End(string? error)
+    {
+        if (isSampled || error is not null)
+        {
+            series?.Record(started, size, error);
+        }
+    }
+}

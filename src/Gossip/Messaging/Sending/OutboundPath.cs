@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using Gossip.Primitives;
+
+namespace Gossip.Messaging;
+
+/// <summary>A send, request or publication of the application. <paramref name="Topic"/> is null unless it goes to a topic.</summary>
+internal readonly record struct OutboundCall<TOptions>(Target Target, string? Topic, int Type, MessagePayload Payload, TOptions Options);
+
+/// <summary>
+/// The one way from the application to the network: metrics, outbound middleware, a span, and then <see cref="Start"/>. A step that nobody uses costs one
+/// check. Subclasses say what differs between sends, requests and publications.
+/// </summary>
+internal abstract class OutboundPath<TOptions, TResult>(MessagingService messaging, MessageOperation operation)
+{
+    private readonly MessagingInstruments _instruments = messaging.Instruments;
+    private readonly OutboundPipeline _middleware = messaging.Outbound;
+    private readonly TimeProvider _time = messaging.Time;
+
+    /// <summary>Starts a call. All errors are reported through the returned task.</summary>
+    public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
+    {
+        if (_instruments.Find(operation, call.Type, call.Topic) is not { } series)
+        {
+            return RunUnmeasuredAsync(call, cancellationToken);
+        }
+
+        var measurement = series.Begin(call.Payload.Size, _time.GetTicks());
+        return MeasureAsync(RunUnmeasuredAsync(call, cancellationToken), measurement);
+    }
+
+    /// <summary>Sends the call. It may throw.</summary>
+    protected abstract ValueTask<TResult> Start(in OutboundCall<TOptions> call, CancellationToken cancellationToken);
+
+    /// <summary>Describes a call to middleware.</summary>
+    protected abstract OutboundMessage Describe(in OutboundCall<TOptions> call);
+
+    /// <summary>Applies the changes of middleware to the options.</summary>
+    protected abstract TOptions Apply(TOptions options, OutboundMessage changed);
+
+    protected abstract OutboundResult Wrap(TResult result);
+
+    protected abstract TResult Unwrap(in OutboundResult result);
+
+    /// <summary>Gets the first failure in a result, or null.</summary>
+    protected virtual (SendOutcome Outcome, string? Error)? FindFailure(TResult result) => null;
+
+    private async ValueTask<TResult> MeasureAsync(ValueTask<TResult> running, CallMeasurement measurement)
+    {
+        TResult result;
+        try
+        {
+            result = await running.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            measurement.End(e.GetType().FullName);
+            throw;
+        }
+
+        measurement.End(FindFailure(result)?.Outcome.ToString());
+        return result;
+    }
+
+    private ValueTask<TResult> RunUnmeasuredAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken) =>
+        _middleware.IsEmpty ? SendAsync(call, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
+
+    private async ValueTask<TResult> RunMiddlewareAsync(OutboundCall<TOptions> call, CancellationToken cancellationToken)
+    {
+        return Unwrap(await _middleware.RunAsync(Describe(call), SendChangedAsync, cancellationToken).ConfigureAwait(false));
+
+        async ValueTask<OutboundResult> SendChangedAsync(OutboundMessage message, CancellationToken token)
+        {
+            var topic = call.Topic is null ? null : message.Topic ?? call.Topic;
+            var changed = new OutboundCall<TOptions>(
+                message.Target, topic, MessageTypeNumber.Checked(message.Type), message.Payload, Apply(call.Options, message));
+            return Wrap(await SendAsync(changed, token).ConfigureAwait(false));
+        }
+    }
+
+    private ValueTask<TResult> SendAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return GossipTracing.HasListeners ? TraceAsync(call, cancellationToken) : Start(call, cancellationToken);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            return ValueTask.FromCanceled<TResult>(cancellationToken);
+        }
+        catch (Exception e)
+        {
+            return ValueTask.FromException<TResult>(e);
+        }
+    }
+
+    private async ValueTask<TResult> TraceAsync(OutboundCall<TOptions> call, CancellationToken cancellationToken)
+    {
+        using var activity = operation == MessageOperation.Request
+            ? GossipTracing.StartSend("gossip.request", call.Type, call.Topic, ActivityKind.Client)
+            : GossipTracing.StartSend("gossip.send", call.Type, call.Topic, ActivityKind.Producer);
+        try
+        {
+            var message = Describe(call);
+            var options = Apply(call.Options, message with { Headers = GossipTracing.Inject(activity, message.Headers) });
+            var result = await Start(call with { Options = options }, cancellationToken).ConfigureAwait(false);
+            if (FindFailure(result) is var (outcome, error))
+            {
+                GossipTracing.SetOutcome(activity, outcome, error);
+            }
+
+            return result;
+        }
+        catch (Exception e)
+        {
+            GossipTracing.FailCall(activity, e);
+            throw;
+        }
+    }
+}
+
+/// <summary>What sends and publications have in common.</summary>
+internal abstract class OneWayPath<TResult>(MessagingService messaging, MessageOperation operation) : OutboundPath<SendOptions, TResult>(messaging, operation)
+{
+    protected override OutboundMessage Describe(in OutboundCall<SendOptions> call) => new()
+    {
+        Target = call.Target,
+        Topic = call.Topic,
+        Type = call.Type,
+        Verb = MessageVerb.Message,
+        Payload = call.Payload,
+        Headers = call.Options.Headers,
+        Delivery = call.Options.Delivery,
+        Timeout = call.Options.Timeout,
+    };
+
+    protected override SendOptions Apply(SendOptions options, OutboundMessage changed) =>
+        options with { Headers = changed.Headers, Delivery = changed.Delivery, Timeout = changed.Timeout };
+}

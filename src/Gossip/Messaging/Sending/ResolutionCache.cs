@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+
+namespace Gossip.Messaging;
+
+/// <summary>Keeps what tags, topics or targets resolve to, for as long as the state lasts that they were resolved in. Thread-safe; reads take no lock.</summary>
+/// <param name="comparer">Compares the keys, or null.</param>
+internal sealed class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? comparer = null)
+    where TKey : notnull
+{
+    /// <summary>The number of keys and recipients at which the cache starts anew. It bounds the memory, also when other nodes choose the keys.</summary>
+    private const int MaxWeight = 1 << 15;
+
+    private Generation? _current;
+
+    /// <summary>Gets the entries for a state, which consists of an object and a number. Read both before resolving anything.</summary>
+    public Generation For(object? state, long changes)
+    {
+        var current = _current;
+        return current is not null && current.State == state && current.Changes == changes && current.Weight < MaxWeight
+            ? current
+            : _current = new Generation(state, changes, comparer);
+    }
+
+    internal sealed class Generation(object? state, long changes, IEqualityComparer<TKey>? comparer)
+    {
+        private readonly ConcurrentDictionary<TKey, TValue> _entries = new(concurrencyLevel: 1, capacity: 7, comparer);
+        private int _weight;
+
+        public object? State => state;
+
+        public long Changes => changes;
+
+        public int Weight => _weight;
+
+        public bool TryGet(TKey key, [MaybeNullWhen(false)] out TValue value) => _entries.TryGetValue(key, out value);
+
+        public TValue Add(TKey key, TValue value, int recipients)
+        {
+            Interlocked.Add(ref _weight, 1 + recipients);
+            return _entries[key] = value;
+        }
+    }
+}

@@ -1,0 +1,20 @@
+namespace Gossip.Messaging;
+
+/// <summary>The way of the application's messages.</summary>
+internal sealed class SendPath(MessagingService messaging) : OneWayPath<SendResult>(messaging, MessageOperation.Send)
+{
+    private readonly MessageSender _sender = messaging.Sender;
+
+    protected override ValueTask<SendResult> Start(in OutboundCall<SendOptions> call, CancellationToken cancellationToken) =>
+        _sender.SendAsync(call.Target, call.Type, call.Payload, call.Options, cancellationToken);
+
+    protected override OutboundResult Wrap(SendResult result) => new(result);
+
+    protected override SendResult Unwrap(in OutboundResult result) => result.Result ?? throw new InvalidOperationException(
+        "An outbound middleware returned no SendResult for a message. Return the result of next, or an OutboundResult with a SendResult.");
+
+    protected override (SendOutcome Outcome, string? Error)? FindFailure(SendResult result) =>
+        !result.Succeeded && result.Targets.FirstOrDefault(static target => !target.Succeeded) is { Succeeded: false } failure
+            ? (failure.Outcome, failure.Error)
+            : null;
+}

@@ -1,0 +1,68 @@
+using Gossip.Messaging;
+
+namespace Gossip.Topics;
+
+/// <summary>
+/// Collects the outcomes of a publication at several subscriptions of this node, and answers the publisher once: <c>Handled</c> if all handled it,
+/// <c>Refused</c> or <c>NoHandler</c> if none began, and otherwise <c>Failed</c>.
+/// </summary>
+/// <param name="publisher">The return path to the publisher.</param>
+/// <param name="count">The number of subscriptions.</param>
+/// <param name="hasGroups">Whether some are in queue groups. Otherwise a subscription that has ended meanwhile misses nothing, and does not count.</param>
+/// <param name="counters">The counters.</param>
+internal sealed class CombinedAnswer(AnswerPath publisher, int count, bool hasGroups, MessagingCounters counters) : AnswerPath
+{
+    private readonly int _count = count;
+    private int _open = count;
+    private List<Answer>? _failures;
+
+    public override AnswerPath? Outlet => publisher.Outlet;
+
+    public override void AddHandled(ulong sequence) => OnAnswered(sequence);
+
+    public override void Add(MessageMode mode, ulong sequence, in Answer answer)
+    {
+        var failures = LazyInitializer.EnsureInitialized(ref _failures, static () => []);
+        lock (failures)
+        {
+            failures.Add(answer);
+        }
+
+        OnAnswered(sequence);
+    }
+
+    public override void Send(bool mayDefer) => publisher.Send(mayDefer);
+
+    private void OnAnswered(ulong sequence)
+    {
+        if (Interlocked.Decrement(ref _open) > 0)
+        {
+            return;
+        }
+
+        if (_failures is null || Combine(_failures) is not { } failure)
+        {
+            publisher.AddHandled(sequence);
+            return;
+        }
+
+        if (failure.Outcome == SendOutcome.Refused && Outlet is not null)
+        {
+            counters.CountRefused();
+        }
+
+        publisher.Add(MessageMode.Reliable, sequence, failure);
+    }
+
+    private Answer? Combine(List<Answer> failures)
+    {
+        if (failures.Count == _count && failures.TrueForAll(static failure => QueueGroupRoute.AllowsFailover(failure.Outcome)))
+        {
+            return failures.MaxBy(static failure => failure.Outcome == SendOutcome.Refused);
+        }
+
+        var counted = _count - (hasGroups ? 0 : failures.RemoveAll(static failure => failure.Outcome == SendOutcome.NoHandler));
+        return failures.Count == 0 ? null : new Answer(
+            SendOutcome.Failed, MessageLimits.Truncate($"{failures.Count} of {counted} subscriptions: {failures[0].Error}", MessageLimits.MaxErrorBytes));
+    }
+}

@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Topics;
+
+/// <summary>The nodes that subscribe to a topic, in one view of the cluster. Nodes that are leaving or gone accept no publications, and are left out.</summary>
+internal sealed class TopicRoute
+{
+    private PublishResult? _handled;
+    private PublishResult? _sent;
+
+    /// <param name="found">The subscribers of the topic, in any order and with duplicates.</param>
+    /// <param name="view">The view.</param>
+    public TopicRoute(IReadOnlyCollection<Subscriber> found, ClusterView view)
+    {
+        var ungrouped = Present(found.Where(static subscriber => subscriber.Group is null));
+        IsLocal = ungrouped.Any(static member => member.IsLocal);
+        Others = [.. ungrouped.Where(static member => !member.IsLocal).Select(static member => new Target.Recipient(member))];
+        Groups =
+        [
+            .. found.Where(static subscriber => subscriber.Group is not null).GroupBy(static subscriber => subscriber.Group!, StringComparer.Ordinal)
+                .Select(group => new QueueGroupRoute(group.Key, Present(group)))
+                .Where(static group => group.Count > 0)
+                .OrderBy(static group => group.Name, StringComparer.Ordinal),
+        ];
+
+        ClusterMember[] Present(IEnumerable<Subscriber> subscribers) =>
+        [
+            .. subscribers.Select(subscriber => view.Find(subscriber.Node.Id) is { } member && member.Instance == subscriber.Node ? member : null)
+                .OfType<ClusterMember>()
+                .Where(static member => member is { State: MemberState.Alive or MemberState.Suspect } or { IsLocal: true, State: MemberState.Joining })
+                .DistinctBy(static member => member.Id)
+                .OrderBy(static member => member.Id),
+        ];
+    }
+
+    /// <summary>Whether this node has a subscription without a queue group.</summary>
+    public bool IsLocal { get; }
+
+    /// <summary>The other nodes that have a subscription without a queue group, ordered by id.</summary>
+    public ImmutableArray<Target.Recipient> Others { get; }
+
+    /// <summary>The queue groups, ordered by name.</summary>
+    public ImmutableArray<QueueGroupRoute> Groups { get; }
+
+    /// <summary>Gets the result of a publication that went only to <see cref="Others"/>. Successful publications share theirs.</summary>
+    public PublishResult ResultOf(SendResult sent) => sent.IsEmpty ? PublishResult.Empty
+        : !sent.Succeeded ? Convert(sent)
+        : sent.Targets[0].Outcome == SendOutcome.Handled ? _handled ??= Convert(sent)
+        : _sent ??= Convert(sent);
+
+    private static PublishResult Convert(SendResult sent) =>
+        new([.. sent.Targets.Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
+}
+
+/// <summary>The nodes of a queue group. They take turns, and suspected ones are tried last.</summary>
+internal sealed class QueueGroupRoute(string name, ClusterMember[] members)
+{
+    private readonly NodeInstance[] _alive = [.. members.Where(static member => member.State != MemberState.Suspect).Select(static member => member.Instance)];
+    private readonly NodeInstance[] _suspected =
+        [.. members.Where(static member => member.State == MemberState.Suspect).Select(static member => member.Instance)];
+
+    public string Name => name;
+
+    public int Count => _alive.Length + _suspected.Length;
+
+    /// <summary>Whether an outcome shows that no subscription began to handle the message, so that the group's next node may get it.</summary>
+    public static bool AllowsFailover(SendOutcome outcome) => outcome is SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused;
+
+    /// <summary>Gets the node for an attempt, from 0 to <see cref="Count"/> - 1. <paramref name="turn"/> rises with each publication.</summary>
+    public NodeInstance Candidate(int turn, int attempt) => attempt < _alive.Length
+        ? _alive[((uint)turn + attempt) % _alive.Length]
+        : _suspected[((uint)turn + attempt - _alive.Length) % _suspected.Length];
+}
