@@ -132,8 +132,7 @@ internal sealed class TestCluster
             // Time stands still until handlers have ended, except those that are meant to hang.
             if (HoldsTime || hasHandlers || (isBusy ? busy++ < BusyWaits : idle++ < IdleWaits))
             {
-                await Task.Delay(1, TestContext.Current.CancellationToken);
-                await Task.Yield(); // the end of a delay overtakes work that waits in the thread pool
+                await TestThreads.PauseAsync(TestContext.Current.CancellationToken);
                 continue;
             }
 
