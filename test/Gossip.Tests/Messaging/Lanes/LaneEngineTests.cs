@@ -15,7 +15,7 @@ public sealed class LaneEngineTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, LongAttribute.Size(sample: 12, whole: 500))];
 
     [Theory]
-    [Long(IsSampled = true)]
+    [Long(IsPatient = true, IsSampled = true)]
     [MemberData(nameof(Seeds))]
     public void Calls_arrive_in_order_at_most_once_and_their_outcomes_are_true(int seed)
     {
