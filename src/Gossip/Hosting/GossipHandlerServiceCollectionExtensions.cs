@@ -79,6 +79,23 @@ public static class GossipHandlerServiceCollectionExtensions
         AddSubscriber<THandler>(
             services, pattern, options, (topics, scopes, token) => topics.SubscribeAsync(pattern, InScope<TMessage, THandler>(scopes), options, token));
 
+    /// <summary>
+    /// Lets a service answer the requests to topics while the host runs, through <see cref="IGossipTopics.HandleRequestAsync{TRequest, TReply}"/>. Each request
+    /// is handled in its own service scope. The service is scoped, unless it is already registered with another lifetime.
+    /// </summary>
+    /// <typeparam name="TRequest">The type of the requests. It needs no registration, except with trimming.</typeparam>
+    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <typeparam name="THandler">The service.</typeparam>
+    /// <inheritdoc cref="AddGossipSubscriber{TMessage, THandler}" path="/*[not(self::summary or self::typeparam)]"/>
+    public static IServiceCollection AddGossipRequestSubscriber<
+        TRequest,
+        TReply,
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+            this IServiceCollection services, string pattern, SubscribeOptions? options = null)
+        where THandler : class, IRequestHandler<TRequest, TReply> =>
+        AddSubscriber<THandler>(services, pattern, options, (topics, scopes, token) =>
+            topics.HandleRequestAsync(pattern, InScope<TRequest, TReply, THandler>(scopes), options, token));
+
     private static IServiceCollection AddSubscriber<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         IServiceCollection services, string pattern, SubscribeOptions? options, ScopedSubscriber subscriber)
         where THandler : class

@@ -201,7 +201,10 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 internal sealed class ForwardingConsumer : TopicConsumer
 {
     public ForwardingConsumer(MessageSender sender, NodeInstance client, string? group)
-        : base($"client {client.ToKey()}", (context, token) => ForwardAsync(sender, client, group, context, token), InOrder) => OrdersOnlyStart = true;
+        : base($"client {client.ToKey()}", (context, token) => ForwardAsync(sender, client, group, context, token), InOrder) =>
+        (Client, OrdersOnlyStart) = (client, true);
+
+    public NodeInstance Client { get; }
 
     private static async ValueTask<MessagePayload> ForwardAsync(
         MessageSender sender, NodeInstance client, string? group, MessageContext context, CancellationToken cancellationToken)

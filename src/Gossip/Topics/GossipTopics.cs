@@ -27,6 +27,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     private readonly TopicDelivery _delivery;
     private readonly TopicPublisher _publisher;
     private readonly PublicationPath _publications;
+    private readonly TopicRequestDelivery _requestDelivery;
+    private readonly TopicRequestPath _requests;
     private readonly CancellationToken _stopped;
 
     internal GossipTopics(INodeContext host, MessagingService messages, MessagingOptions options)
@@ -40,6 +42,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         _delivery = new TopicDelivery(_host, messages, _local, sender => _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
         _publisher = new TopicPublisher(_host, messages.Sender, _local, _delivery, _tracker, Counters);
         _publications = new PublicationPath(_host, messages, _publisher, _tracker);
+        _requestDelivery = new TopicRequestDelivery(_host, messages, _local);
+        _requests = new TopicRequestPath(_host, messages, options, _publisher, _tracker, _requestDelivery, Counters);
         messages.Handlers.Add(TopicMessage.Interests, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: false)));
         messages.Handlers.Add(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: true)));
         messages.Handlers.Add(TopicMessage.GetInterests, MessageVerb.Request, (context, _) => new(_announcer.OnRequest(context)));
@@ -85,15 +89,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     {
         ArgumentNullException.ThrowIfNull(handler);
         var type = _types.NumberOrNull<T>();
-        return SubscribeAsync(
-            pattern,
-            (context, token) => type is null || context.Type == type
-                ? handler(context.Read<T>(), context, token)
-                : throw new PayloadException(
-                    $"The publication to '{UntrustedText.Clean(context.Topic)}' is of message type {context.Type}, but the subscription is for {typeof(T)}, "
-                    + $"which is type {type}. Register the type with the same number on all nodes."),
-            options,
-            cancellationToken);
+        return SubscribeAsync(pattern, (context, token) => handler(Read<T>(context, type), context, token), options, cancellationToken);
     }
 
     /// <summary>
@@ -139,7 +135,65 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         return _publications.RunAsync(new(Target.All, topic, type, payload, options ?? SendOptions.Default), cancellationToken);
     }
 
+    /// <inheritdoc/>
+    public async Task<IAsyncDisposable> HandleRequestAsync(
+        string pattern,
+        Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        options = SubscribeOptions.Checked(options) with { QueueGroup = TopicRequests.Group };
+        var announced = TopicRequests.Checked(pattern, isPattern: true);
+        return await AddAsync(announced, new RequestConsumer(pattern, new(handler), options.ForHandler), options, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public Task<IAsyncDisposable> HandleRequestAsync<TRequest, TReply>(
+        string pattern,
+        Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        var (type, replies) = (_types.NumberOrNull<TRequest>(), new ReplyFormat<TReply>(_types));
+        return HandleRequestAsync(
+            pattern,
+            async (context, token) => replies.Encode(await handler(Read<TRequest>(context, type), context, token).ConfigureAwait(false)),
+            options,
+            cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task<TReply> RequestAsync<TRequest, TReply>(
+        string topic, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        var replies = new ReplyFormat<TReply>(_types);
+        var (type, payload) = _types.EncodeValue(request);
+        return replies.Decode(await RequestAsync(topic, type, payload, options, cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <inheritdoc/>
+    public async Task<MessagePayload> RequestAsync(
+        string topic, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        TopicSyntax.ThrowIfInvalidTopic(topic);
+        MessageTypeNumber.Checked(type);
+        _messages.ThrowIfStopping();
+        return await _requests.RunAsync(new(Target.All, topic, type, payload, options ?? RequestOptions.Default), cancellationToken).ConfigureAwait(false);
+    }
+
     void INodeService.OnViewChanged(ClusterView view) => _viewFollower.OnViewChanged();
+
+    /// <summary>Reads a publication or request. <paramref name="type"/> is the number that it must have, or null if the type is not registered.</summary>
+    private static T Read<T>(MessageContext context, int? type) => type is null || context.Type == type
+        ? context.Read<T>()
+        : throw new PayloadException(
+            $"The {(context.Verb == MessageVerb.Request ? "request" : "publication")} to '{UntrustedText.Clean(context.Topic)}' is of message type "
+            + $"{context.Type}, but the subscription is for {typeof(T)}, which is type {type}. Register the type with the same number on all nodes.");
+
+    private Task CloseAsync(TopicSubscription subscription) =>
+        subscription.Consumer is RequestConsumer ? _requestDelivery.CloseAsync(subscription) : _delivery.CloseAsync(subscription);
 
     private async Task<TopicSubscription> AddAsync(string pattern, TopicConsumer consumer, SubscribeOptions options, CancellationToken cancellationToken)
     {
@@ -168,7 +222,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         catch
         {
             _local.Remove(subscription);
-            _ = _delivery.CloseAsync(subscription);
+            _ = CloseAsync(subscription);
             _ = GossipVersionBestEffortAsync();
             throw;
         }
@@ -197,7 +251,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     {
         var version = _local.Remove(subscription);
         _host.Hooks.Publish(new TopicUnsubscribed(subscription.Interest.Pattern, subscription.Interest.Group));
-        await Task.WhenAll(_delivery.CloseAsync(subscription), AnnounceRemovalAsync(version, timeout)).ConfigureAwait(false);
+        await Task.WhenAll(CloseAsync(subscription), AnnounceRemovalAsync(version, timeout)).ConfigureAwait(false);
     }
 
     private async Task AnnounceRemovalAsync(ulong version, TimeSpan timeout)

@@ -99,6 +99,62 @@ public interface IGossipTopics
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     ValueTask<PublishResult> PublishAsync(
         string topic, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Subscribes to the requests to all topics that match a pattern, and answers them. All handlers in the cluster that match a topic form one queue group,
+    /// whatever their <see cref="SubscribeOptions.QueueGroup"/>. They get no publications.
+    /// </summary>
+    /// <inheritdoc cref="SubscribeAsync(string, Func{MessageContext, CancellationToken, ValueTask}, SubscribeOptions?, CancellationToken)" path="/exception"/>
+    /// <param name="pattern">The pattern, with at most 247 bytes and 31 levels. See <see cref="TopicPattern"/>.</param>
+    /// <param name="handler">
+    /// Returns the reply. The topic is in <see cref="MessageContext.Topic"/>. The token fires when the request is cancelled or times out, or when the node
+    /// stops. If the handler throws, the requester gets a <see cref="RemoteHandlerException"/>.
+    /// </param>
+    /// <param name="options">The concurrency, the ordering and the timeout of subscribing. Default: many requests at the same time, 5 seconds.</param>
+    /// <param name="cancellationToken">Cancels this call and withdraws the subscription. It has no effect after the call has completed.</param>
+    /// <returns>A registration that ends the subscription when it is disposed. The task completes when every other alive member has confirmed it.</returns>
+    Task<IAsyncDisposable> HandleRequestAsync(
+        string pattern,
+        Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="HandleRequestAsync"/>
+    /// <typeparam name="TRequest">The type of the requests. It needs no registration, except with trimming. If it has one, it must match.</typeparam>
+    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <exception cref="MessageTypeException">The type of the replies is not registered.</exception>
+    Task<IAsyncDisposable> HandleRequestAsync<TRequest, TReply>(
+        string pattern,
+        Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="RequestAsync(string, int, MessagePayload, RequestOptions?, CancellationToken)"/>
+    /// <typeparam name="TRequest">The type of the request. It needs no registration, except with trimming.</typeparam>
+    /// <typeparam name="TReply">The type of the reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <exception cref="PayloadException">The request cannot be encoded, or the reply has another type or cannot be read.</exception>
+    Task<TReply> RequestAsync<TRequest, TReply>(string topic, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Sends a request to one of the handlers of a topic (see <see cref="HandleRequestAsync{TRequest, TReply}"/>), and waits for the reply.</summary>
+    /// <remarks>
+    /// The nodes with a handler, including this one, are chosen round-robin, and suspected members are tried last. The next node is tried only if the chosen
+    /// one definitely did not begin the request. With <see cref="RequestOptions.IsIdempotent"/>, it is also tried if the chosen node leaves or dies.
+    /// </remarks>
+    /// <param name="topic">The topic, such as <c>prices.tea</c>, without wildcards, and with at most 247 bytes and 31 levels.</param>
+    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
+    /// <param name="payload">The content.</param>
+    /// <param name="options">The timeout for all attempts together, and other options. Default: a timeout of 5 seconds.</param>
+    /// <param name="cancellationToken">Cancels the request and the token of the handler.</param>
+    /// <returns>The reply.</returns>
+    /// <exception cref="NoSubscriberException">No handler matches the topic. The call does not wait for one.</exception>
+    /// <exception cref="RequestException">The request failed, with the same exceptions as a request to a member.</exception>
+    /// <exception cref="TopicException">The topic is not valid.</exception>
+    /// <exception cref="MessageTypeException">The number is out of range, or the type of the reply is not registered.</exception>
+    /// <exception cref="MessageTooLargeException">The request exceeds <see cref="MessagingOptions.MaxMessageBytes"/>, or its headers their limits.</exception>
+    /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
+    /// <exception cref="GossipStoppedException">The node is stopping.</exception>
+    Task<MessagePayload> RequestAsync(
+        string topic, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Shorter forms of the methods of <see cref="IGossipTopics"/>. They call the interface, so they also work on a mock.</summary>
@@ -122,4 +178,29 @@ public static class GossipTopicsExtensions
     public static ValueTask<PublishResult> PublishAsync(
         this IGossipTopics topics, string topic, int type, MessagePayload payload, CancellationToken cancellationToken) =>
         topics.PublishAsync(topic, type, payload, options: null, cancellationToken);
+
+    /// <inheritdoc cref="IGossipTopics.HandleRequestAsync"/>
+    public static Task<IAsyncDisposable> HandleRequestAsync(
+        this IGossipTopics topics,
+        string pattern,
+        Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler,
+        CancellationToken cancellationToken) =>
+        topics.HandleRequestAsync(pattern, handler, options: null, cancellationToken);
+
+    /// <inheritdoc cref="IGossipTopics.HandleRequestAsync{TRequest, TReply}"/>
+    public static Task<IAsyncDisposable> HandleRequestAsync<TRequest, TReply>(
+        this IGossipTopics topics,
+        string pattern,
+        Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler,
+        CancellationToken cancellationToken) =>
+        topics.HandleRequestAsync(pattern, handler, options: null, cancellationToken);
+
+    /// <inheritdoc cref="IGossipTopics.RequestAsync{TRequest, TReply}"/>
+    public static Task<TReply> RequestAsync<TRequest, TReply>(this IGossipTopics topics, string topic, TRequest request, CancellationToken cancellationToken) =>
+        topics.RequestAsync<TRequest, TReply>(topic, request, options: null, cancellationToken);
+
+    /// <inheritdoc cref="IGossipTopics.RequestAsync(string, int, MessagePayload, RequestOptions?, CancellationToken)"/>
+    public static Task<MessagePayload> RequestAsync(
+        this IGossipTopics topics, string topic, int type, MessagePayload payload, CancellationToken cancellationToken) =>
+        topics.RequestAsync(topic, type, payload, options: null, cancellationToken);
 }

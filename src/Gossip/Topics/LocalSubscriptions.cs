@@ -1,4 +1,3 @@
-using Gossip.Messaging;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Topics;

@@ -34,3 +34,15 @@ public sealed class SubscribeException : GossipException
     /// </summary>
     public ImmutableArray<NodeInstance> Unanswered { get; }
 }
+
+/// <summary>Thrown when a request to a topic has no handler. The request was not handled.</summary>
+public sealed class NoSubscriberException : RequestException
+{
+    /// <summary>Creates the exception.</summary>
+    public NoSubscriberException(string topic)
+        : base(default, $"No node answers requests to '{topic}'. Call Topics.HandleRequestAsync with a matching pattern, and wait for it to complete.") =>
+        Topic = topic;
+
+    /// <summary>The topic of the request.</summary>
+    public string Topic { get; }
+}

@@ -13,7 +13,7 @@ internal static class TopicMessage
     /// <summary>A request that asks the receiver for the next page of its subscriptions.</summary>
     public const int GetInterests = 17;
 
-    /// <summary>A message that carries a publication.</summary>
+    /// <summary>A message that carries a publication, or a request that carries a request to a topic in the same format.</summary>
     public const int Publication = MessageTypeNumber.Publication;
 
     /// <summary>

@@ -62,6 +62,7 @@ public sealed class ScopedHandlerTests
             .AddScoped<Resource>()
             .AddGossipSubscriber<Order, OrderHandler>("orders.*", new SubscribeOptions { QueueGroup = "billing" })
             .AddGossipSubscriber<Order, OrderHandler>("orders.eu")
+            .AddGossipRequestSubscriber<Order, Receipt, ReceiptHandler>("orders.>")
             .AddHostedService<LastPublisher>());
         await host.StartAsync(Token);
         var topics = host.Services.GetRequiredService<IGossipTopics>();
@@ -71,6 +72,9 @@ public sealed class ScopedHandlerTests
         Assert.True(result.Succeeded);
         Assert.Equal([null, "billing"], result.Targets.Select(static target => target.QueueGroup).Order(StringComparer.Ordinal));
         Assert.Equal((2, 2, 2), (uses.Orders, uses.Made, uses.Disposed));
+        var patient = new RequestOptions { Timeout = LastPublisher.Patient.Timeout };
+        Assert.Equal(new Receipt(4, 2), await topics.RequestAsync<Order, Receipt>("orders.eu", new Order(4, "milk"), patient, Token));
+        Assert.Equal((3, 3), (uses.Made, uses.Disposed));
         await host.StopAsync(Token);
         Assert.True(host.Services.GetServices<IHostedService>().OfType<LastPublisher>().Single().Result!.IsEmpty);
     }

@@ -112,7 +112,7 @@ internal sealed class HandlerInvocation(
     {
         if (arrival.Cancellation is { } source)
         {
-            Requests.Close(new RequestKey(sender, id, arrival.Answers is LanePeer), source);
+            Requests.Close(new RequestKey(AnswerTarget(sender, arrival.Answers), id, arrival.Answers is LanePeer), source);
         }
 
         if (arrival.Answers is { } answers)
@@ -142,6 +142,9 @@ internal sealed class HandlerInvocation(
 
         answers.Add(mode, sequence, answer);
     }
+
+    /// <summary>Gets the node that an answer goes to. For a request that a member has forwarded to this client, that is the member.</summary>
+    private static NodeInstance AnswerTarget(NodeInstance sender, AnswerPath? answers) => answers is LanePeer lane ? lane.Instance : sender;
 
     private bool IsObserved => GossipTracing.HasListeners || host.Hooks.WantsHandlers();
 
@@ -218,7 +221,7 @@ internal sealed class HandlerInvocation(
             return new ValueTask(FinishAsync(message, new ValueTask<MessagePayload>(reply), measurement, activity: null, token));
         }
 
-        Finish(message, CreateHandledAnswer(message.Context, reply));
+        Finish(message, CreateHandledAnswer(message.Context, message.Answers, reply));
         End(measurement, SendOutcome.Handled);
         return default;
     }
@@ -228,8 +231,9 @@ internal sealed class HandlerInvocation(
     {
         try
         {
-            var answer = await AwaitAnswerAsync(message.Handler, message.Context, running, activity, token).ConfigureAwait(false);
-            Finish(message, PartSender.IsLarge(answer.Reply) ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
+            var answer = await AwaitAnswerAsync(message.Handler, message.Context, message.Answers, running, activity, token).ConfigureAwait(false);
+            var needsParts = PartSender.IsLarge(answer.Reply) && message.Answers is not OwnAnswer;
+            Finish(message, needsParts ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
             End(measurement, answer.Outcome);
         }
         catch (Exception e)
@@ -247,7 +251,8 @@ internal sealed class HandlerInvocation(
         var remaining = message.Arrival.Timeout - host.TimeProvider.Since(message.Arrival.Arrived);
         try
         {
-            return await parts.SendAsync(message.Context.Sender, list, answer.Reply.Encoded, remaining, token).ConfigureAwait(false) switch
+            var to = AnswerTarget(message.Context.Sender, message.Answers);
+            return await parts.SendAsync(to, list, answer.Reply.Encoded, remaining, token).ConfigureAwait(false) switch
             {
                 null => answer with { Reply = PartSender.GetTail(answer.Reply, list), Parts = list },
                 { Outcome: SendOutcome.TimedOut } timedOut => timedOut,
@@ -260,25 +265,26 @@ internal sealed class HandlerInvocation(
         }
     }
 
-    private Answer CreateHandledAnswer(MessageContext context, in MessagePayload reply)
+    private Answer CreateHandledAnswer(MessageContext context, AnswerPath? answers, in MessagePayload reply)
     {
         if (context.Topic is not null)
         {
             counters.CountDelivered();
         }
 
-        return new(
-            SendOutcome.Handled, Reply: context.Verb == MessageVerb.Request ? compression.CompressFor(host.View.Find(context.Sender.Id), reply) : default);
+        return new(SendOutcome.Handled, Reply: context.Verb != MessageVerb.Request ? default
+            : answers is OwnAnswer || !compression.ShouldCompress(reply) ? reply
+            : compression.CompressFor(host.View.Find(AnswerTarget(context.Sender, answers).Id), reply));
     }
 
     private async ValueTask<Answer> AwaitAnswerAsync(
-        HandlerEntry handler, MessageContext context, ValueTask<MessagePayload> running, Activity? activity, CancellationToken token)
+        HandlerEntry handler, MessageContext context, AnswerPath? answers, ValueTask<MessagePayload> running, Activity? activity, CancellationToken token)
     {
         try
         {
             var reply = await running.ConfigureAwait(false);
             MessageLimits.CheckPayload(reply, maxReply);
-            return CreateHandledAnswer(context, reply);
+            return CreateHandledAnswer(context, answers, reply);
         }
         catch (OperationCanceledException) when (context.Verb == MessageVerb.Request && token.IsCancellationRequested && !stopped.IsCancellationRequested)
         {

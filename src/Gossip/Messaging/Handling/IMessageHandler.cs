@@ -12,7 +12,7 @@ public interface IMessageHandler<in TMessage>
     ValueTask HandleAsync(TMessage message, MessageContext context, CancellationToken cancellationToken);
 }
 
-/// <summary>A request handler that is created by dependency injection. Register it with <c>AddGossipRequestHandler</c>.</summary>
+/// <summary>A request handler for dependency injection. Register it with <c>AddGossipRequestHandler</c> or <c>AddGossipRequestSubscriber</c>.</summary>
 /// <typeparam name="TRequest">The type of the requests.</typeparam>
 /// <typeparam name="TReply">The type of the replies.</typeparam>
 public interface IRequestHandler<in TRequest, TReply>

@@ -42,7 +42,7 @@ public sealed class MessageContext
     /// <summary>The time in UTC at which the sender created the message, by the sender's clock.</summary>
     public required DateTimeOffset Created { get; init; }
 
-    /// <summary>The topic of a publication (see <see cref="GossipTopics"/>). Null for a message to a <see cref="Target"/>.</summary>
+    /// <summary>The topic of a publication or request (see <see cref="GossipTopics"/>). Null for a message to a <see cref="Target"/>.</summary>
     public string? Topic { get; init; }
 
     /// <summary>The delivery guarantee. Requests are always <see cref="Gossip.Delivery.Reliable"/>.</summary>

@@ -4,7 +4,7 @@ namespace Gossip;
 public sealed record OutboundMessage
 {
     /// <summary>
-    /// The recipients. For a request or stream, this is a single node. For a publication, it is <see cref="Gossip.Target.All"/>, and changing it has
+    /// The recipients. For a request to a member or a stream, this is a single node. With a topic, it is <see cref="Gossip.Target.All"/>, and changing it has
     /// no effect, because the topic determines the subscribers.
     /// </summary>
     public required Target Target { get; init; }
@@ -12,7 +12,7 @@ public sealed record OutboundMessage
     /// <summary>The message type number.</summary>
     public required int Type { get; init; }
 
-    /// <summary>The topic of a publication, otherwise null. Changing it has an effect only on a publication.</summary>
+    /// <summary>The topic of a publication or of a request to a topic, otherwise null. Changing it has an effect only on those.</summary>
     public string? Topic { get; init; }
 
     /// <summary>The kind of the message. Changing it has no effect.</summary>

@@ -31,6 +31,17 @@ internal readonly record struct Answer(
 
     /// <summary>Gets the result of a send that had only this target.</summary>
     public SendResult ToResult(NodeInstance target) => new([new TargetResult(target, Outcome, Error)]);
+
+    /// <summary>Gets the exception for a request that was not handled.</summary>
+    public RequestException ToException(NodeInstance target, int type, TimeSpan timeout) => Outcome switch
+    {
+        SendOutcome.NoHandler => new NoHandlerException(target, type),
+        SendOutcome.Failed => new RemoteHandlerException(target, ErrorType ?? nameof(Exception), Error ?? ""),
+        SendOutcome.Refused when Refusal.IsUnknownEncoding(Error) => new UnknownEncodingException(target, Error!),
+        SendOutcome.Refused => new RequestRefusedException(target, Error),
+        SendOutcome.TimedOut => new RequestTimeoutException(target, timeout),
+        _ => new MemberUnreachableException(target, Error),
+    };
 }
 
 /// <summary>

@@ -15,7 +15,7 @@ public static class MessageTypeNumber
     /// <summary>The highest number: 65535.</summary>
     public const int Max = 65535;
 
-    /// <summary>The one reserved number whose messages are the application's: they carry its publications.</summary>
+    /// <summary>The one reserved number whose messages are the application's: they carry its publications, and its requests to topics.</summary>
     internal const int Publication = 18;
 
     /// <summary>Returns the number, or throws if it is reserved or out of range.</summary>

@@ -129,16 +129,7 @@ internal sealed class MessageSender(
         var (target, answer) = options.IsIdempotent
             ? await RequestWithRetryAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false)
             : await RequestAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
-        return answer.Outcome switch
-        {
-            SendOutcome.Handled => answer.Reply,
-            SendOutcome.NoHandler => throw new NoHandlerException(target, type),
-            SendOutcome.Failed => throw new RemoteHandlerException(target, answer.ErrorType ?? nameof(Exception), answer.Error ?? ""),
-            SendOutcome.Refused when Refusal.IsUnknownEncoding(answer.Error) => throw new UnknownEncodingException(target, answer.Error!),
-            SendOutcome.Refused => throw new RequestRefusedException(target, answer.Error),
-            SendOutcome.TimedOut => throw new RequestTimeoutException(target, options.Timeout),
-            _ => throw new MemberUnreachableException(target, answer.Error),
-        };
+        return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw answer.ToException(target, type, options.Timeout);
     }
 
     /// <summary>Sends a request to one node. Cancellation by the caller is passed on to the remote handler.</summary>
@@ -163,7 +154,12 @@ internal sealed class MessageSender(
         return PartSender.IsLarge(content)
             ? RequestLargeAsync(recipient, type, content, options, cancellationToken)
             : RequestAsync(
-                recipient, type, Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default), options.Timeout, cancellationToken);
+                recipient,
+                type,
+                Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default),
+                options.Timeout,
+                options.FailsFast,
+                cancellationToken);
     }
 
     private async ValueTask<(NodeInstance Target, Answer Answer)> RequestLargeAsync(
@@ -177,15 +173,15 @@ internal sealed class MessageSender(
         }
 
         var message = Encode(MessageMode.Request, type, content, options.Headers, partsResult.TimeLeft, partsResult.Parts);
-        return await RequestAsync(recipient, type, message, partsResult.TimeLeft, cancellationToken).ConfigureAwait(false);
+        return await RequestAsync(recipient, type, message, partsResult.TimeLeft, options.FailsFast, cancellationToken).ConfigureAwait(false);
     }
 
     private ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
-        in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, CancellationToken cancellationToken)
+        in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, bool failsFast, CancellationToken cancellationToken)
     {
-        var isLibraryRequest = type < MessageTypeNumber.FirstLibrary;
+        var isLibraryRequest = type is < MessageTypeNumber.FirstLibrary and not MessageTypeNumber.Publication;
         return lanes.Find(recipient) is { } peer
-            ? peer.RequestAsync(message, new LaneRequest(timeout) { IsLibraryRequest = isLibraryRequest }, cancellationToken)
+            ? peer.RequestAsync(message, new LaneRequest(timeout, failsFast) { IsLibraryRequest = isLibraryRequest }, cancellationToken)
             : fallback.RequestAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, timeout, isLibraryRequest, cancellationToken);
     }
 

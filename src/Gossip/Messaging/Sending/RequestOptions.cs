@@ -26,4 +26,7 @@ public sealed record RequestOptions
     /// handler throws is not retried either. Default: false.
     /// </summary>
     public bool IsIdempotent { get; init; }
+
+    /// <inheritdoc cref="Messaging.PendingCall.FailsFast"/>
+    internal bool FailsFast { get; init; }
 }

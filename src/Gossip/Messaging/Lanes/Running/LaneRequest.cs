@@ -10,7 +10,7 @@ internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance 
     private LanePeer? _peer;
     private Answer _answer;
 
-    public LaneRequest(TimeSpan timeout) => Timeout = timeout;
+    public LaneRequest(TimeSpan timeout, bool failsFast = false) => (Timeout, FailsFast) = (timeout, failsFast);
 
     public override MessageMode Mode => MessageMode.Request;
 

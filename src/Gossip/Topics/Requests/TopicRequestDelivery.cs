@@ -1,0 +1,177 @@
+using System.Runtime.CompilerServices;
+using Gossip.Messaging;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Topics;
+
+/// <summary>Queues a request to a topic for one handler: one of this node, or one of a client that subscribes through this member.</summary>
+internal sealed class TopicRequestDelivery
+{
+    private static readonly Answer NoHandler = new(SendOutcome.NoHandler, "this node answers no requests to the topic");
+
+    private readonly INodeContext _host;
+    private readonly MessagingService _messages;
+    private readonly LocalSubscriptions _local;
+    private readonly ResolutionCache<string, TopicConsumer[]> _matches = new(StringComparer.Ordinal);
+    private readonly TopicTurns _turns = new();
+    private readonly ConditionalWeakTable<MessageContext, Forwarding> _forwardings = []; // a handler gets nothing but the context
+    private readonly HandlerEntry _forwarder;
+    private long _lastOwnId;
+
+    public TopicRequestDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local)
+    {
+        (_host, _messages, _local) = (host, messages, local);
+        _forwarder = new HandlerEntry(ForwardAsync, TopicConsumer.InOrder) { OrdersOnlyStart = true, Router = OnRequest };
+        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Request, _forwarder);
+    }
+
+    /// <summary>Gives a request of this node to one of its handlers.</summary>
+    public async Task<Answer> RequestOwnAsync(Publication request, RequestOptions options, CancellationToken cancellationToken)
+    {
+        var (time, answer, cancellation) = (_host.TimeProvider, new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
+        using var onStop = _messages.Stopped.UnsafeRegister(static source => OpenRequests.Cancel((CancellationTokenSource)source!), cancellation);
+        var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation);
+        var id = (ulong)Interlocked.Increment(ref _lastOwnId);
+        try
+        {
+            return TryEnqueue(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), request)
+                ?? await answer.Task.WaitAsync(options.Timeout, time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return Answer.NoneWithin(options.Timeout);
+        }
+        finally
+        {
+            if (!answer.Task.IsCompleted)
+            {
+                OpenRequests.Cancel(cancellation);
+            }
+        }
+    }
+
+    /// <summary>Ends the delivery to a handler that was removed. What it has not begun goes to another handler, or else back to the requester.</summary>
+    public Task CloseAsync(TopicSubscription subscription)
+    {
+        var ended = _messages.Queue.Close(subscription.Consumer, message => TryEnqueue(message.Context, message.Arrival) is null);
+        return _messages.Queue.WaitAsync(ended, $"the subscription to '{subscription.Interest.Pattern}'");
+    }
+
+    private void OnRequest(in RoutedMessage message, in MessagePayload payload)
+    {
+        var refusal = payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out var request)
+            ? Answer.Refused("malformed request to a topic")
+            : _messages.Types.IsKnownCodec((int)request.Payload.Kind) ? TryEnqueue(message, request)
+            : Answer.Refused(Refusal.UnknownCodec((int)request.Payload.Kind));
+        if (refusal is { } answer)
+        {
+            _messages.Queue.Reject(message.Sender, message.Id, message.Arrival, answer);
+        }
+    }
+
+    private Answer? TryEnqueue(in RoutedMessage message, in Publication request) => TryEnqueue(
+        new MessageContext(_messages.Types)
+        {
+            Sender = request.Origin == default || _host.SpreadsFacts ? message.Sender : request.Origin, // only clients get forwarded requests
+            Type = request.Type,
+            Verb = MessageVerb.Request,
+            Id = message.Id,
+            Created = message.Created,
+            Delivery = Delivery.Reliable,
+            Headers = message.Headers,
+            Payload = request.Payload,
+            Topic = request.Topic,
+        },
+        message.Arrival);
+
+    /// <summary>Queues a request for the next handler that has room. If none takes it, returns the reason, and leaves the answer to the caller.</summary>
+    private Answer? TryEnqueue(MessageContext request, in Arrival arrival)
+    {
+        var (consumers, refusal) = (NextOrder(request.Topic!), NoHandler);
+        foreach (var consumer in consumers)
+        {
+            var message = consumer is ForwardingConsumer ? ForClients(request, arrival, consumers) : new InboundMessage(consumer, request, arrival);
+            if (_messages.Queue.TryEnqueue(message))
+            {
+                return null;
+            }
+
+            refusal = message.Handler.IsClosed ? refusal : _messages.Queue.GetRefusal(message.Handler, request);
+        }
+
+        return refusal;
+    }
+
+    /// <summary>Gets the handlers of a topic, beginning with the one whose turn it is. Clients that are not connected come last.</summary>
+    private TopicConsumer[] NextOrder(string topic)
+    {
+        var known = _matches.For(state: null, _local.Changes);
+        if (!known.TryGet(topic, out var all))
+        {
+            all =
+            [
+                .. _local.Match(TopicRequests.Announced(topic))
+                    .Where(static one => one is { Interest.Group: TopicRequests.Group, Consumer: RequestConsumer or ForwardingConsumer })
+                    .Select(static one => one.Consumer),
+            ];
+            known.Add(topic, all, all.Length);
+        }
+
+        if (all.Length < 2)
+        {
+            return all;
+        }
+
+        var first = (int)((uint)_turns.Next(topic) % all.Length);
+        return [.. all[first..].Concat(all[..first]).OrderBy(one => one is ForwardingConsumer { Client: var to } && _host.Clients.Find(to.Id) != to)];
+    }
+
+    /// <summary>Wraps a request as a message of the library, so that only the client's middleware and metrics see it.</summary>
+    private InboundMessage ForClients(MessageContext request, in Arrival arrival, TopicConsumer[] consumers)
+    {
+        var body = new Publication(request.Topic!, request.Type, request.Payload, GroupsOnly: false, []) { Origin = request.Sender };
+        var context = new MessageContext(_messages.Types)
+        {
+            Sender = request.Sender,
+            Type = TopicMessage.Publication,
+            Verb = MessageVerb.Request,
+            Id = request.Id,
+            Created = request.Created,
+            Delivery = Delivery.Reliable,
+            Headers = request.Headers,
+            Payload = MessagePayload.FromBytes(body.Encode()),
+        };
+        _forwardings.Add(context, new Forwarding(consumers, arrival.Arrived + arrival.Timeout.Ticks));
+        return new InboundMessage(_forwarder, context, arrival);
+    }
+
+    /// <summary>Asks the clients in turn, until one may have begun.</summary>
+    private async ValueTask<MessagePayload> ForwardAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        _forwardings.TryGetValue(context, out var forwarding);
+        var (consumers, deadline) = forwarding!;
+        var result = consumers.Any(static consumer => consumer is RequestConsumer) ? Answer.Refused(TopicRequests.ClientUnreachable) : NoHandler;
+        foreach (var client in consumers.OfType<ForwardingConsumer>().Select(static consumer => consumer.Client).Distinct())
+        {
+            var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
+            var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true };
+            var (_, answer) = await _messages.Sender.RequestAsync(client.Id, context.Type, context.Payload, options, cancellationToken).ConfigureAwait(false);
+            result = answer.Outcome switch
+            {
+                SendOutcome.NoHandler => result,
+                SendOutcome.Unreachable => Answer.Refused(TopicRequests.ClientUnreachable),
+                SendOutcome.Left => Answer.Refused(TopicRequests.ClientLeft),
+                _ => answer,
+            };
+            if (!TopicRequests.IsNotBegun(answer))
+            {
+                break;
+            }
+        }
+
+        return result.Outcome == SendOutcome.Handled ? result.Reply : throw new AnswerException(result);
+    }
+
+    private sealed record Forwarding(TopicConsumer[] Consumers, long Deadline);
+}

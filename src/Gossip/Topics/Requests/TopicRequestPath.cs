@@ -1,0 +1,103 @@
+using Gossip.Messaging;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Topics;
+
+/// <summary>The way of the application's requests to topics. It asks the nodes that have a handler in turn, until one may have begun.</summary>
+internal sealed class TopicRequestPath(
+    INodeContext host,
+    MessagingService messaging,
+    MessagingOptions limits,
+    TopicPublisher publisher,
+    InterestTracker tracker,
+    TopicRequestDelivery delivery,
+    TopicCounters counters) : RequestPath(messaging)
+{
+    private readonly MessageSender _sender = messaging.Sender;
+    private readonly SizeLimit _maxMessage = limits.MessageSizeLimit;
+    private readonly TopicTurns _turns = new();
+
+    protected override ValueTask<MessagePayload> Start(in OutboundCall<RequestOptions> call, CancellationToken cancellationToken)
+    {
+        var announced = TopicRequests.Checked(call.Topic!, isPattern: false);
+        MessageLimits.Check(call.Payload, call.Options.Headers, call.Options.Timeout, _maxMessage);
+        cancellationToken.ThrowIfCancellationRequested();
+        return RequestAsync(announced, new Publication(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []), call.Options, cancellationToken);
+    }
+
+    private async ValueTask<MessagePayload> RequestAsync(string announced, Publication request, RequestOptions options, CancellationToken cancellationToken)
+    {
+        var deadline = host.TimeProvider.GetTicks() + options.Timeout.Ticks;
+        await tracker.CatchUpAsync(options.Timeout / 2, cancellationToken).ConfigureAwait(false);
+        for (var round = 1; ; round++)
+        {
+            var (node, answer) = await AskInTurnAsync(announced, request, options, deadline, cancellationToken).ConfigureAwait(false);
+            if (answer.Outcome == SendOutcome.Handled)
+            {
+                return answer.Reply;
+            }
+
+            // After the first round, a missing handler may be one that is restarting.
+            var (isMissing, delay) = (answer.Outcome == SendOutcome.NoHandler, RetrySchedule.AfterFailure(round));
+            if (!options.IsIdempotent || !MayRepeat(answer) || (isMissing && round == 1) || TimeLeft(deadline) <= delay)
+            {
+                throw isMissing ? new NoSubscriberException(request.Topic) : answer.ToException(node, request.Type, options.Timeout);
+            }
+
+            await Task.Delay(delay, host.TimeProvider, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Asks each node at most once. The outcome is <see cref="SendOutcome.NoHandler"/> only if it is that at all nodes.</summary>
+    private async ValueTask<(NodeInstance Node, Answer Answer)> AskInTurnAsync(
+        string announced, Publication request, RequestOptions options, long deadline, CancellationToken cancellationToken)
+    {
+        (NodeInstance Node, Answer Answer) result = (default, new Answer(SendOutcome.NoHandler));
+        if (publisher.RouteOf(announced).Groups.FirstOrDefault(static group => group.Name == TopicRequests.Group) is not { } nodes)
+        {
+            return result;
+        }
+
+        var turn = unchecked((int)host.Self.Id.LowBits + _turns.Next(announced)); // requesters do not all start with the same node
+        MessagePayload? body = null;
+        for (var attempt = 0; attempt < nodes.Count; attempt++)
+        {
+            var node = nodes.Candidate(turn, attempt);
+            var rest = options with { Timeout = TimeLeft(deadline), FailsFast = attempt + 1 < nodes.Count };
+            if (rest.Timeout <= TimeSpan.Zero)
+            {
+                return (node, Answer.NoneWithin(options.Timeout));
+            }
+
+            if (attempt > 0)
+            {
+                counters.CountFailover();
+            }
+
+            var (target, answer) = node == host.Self
+                ? (node, await delivery.RequestOwnAsync(request, rest, cancellationToken).ConfigureAwait(false))
+                : await _sender.RequestAsync(node.Id, TopicMessage.Publication, body ??= MessagePayload.FromBytes(request.Encode()), rest, cancellationToken)
+                    .ConfigureAwait(false);
+            answer = answer switch
+            {
+                { Outcome: SendOutcome.Refused, Error: TopicRequests.ClientUnreachable } => answer with { Outcome = SendOutcome.Unreachable },
+                { Outcome: SendOutcome.Refused, Error: TopicRequests.ClientLeft } => answer with { Outcome = SendOutcome.Left },
+                _ => answer,
+            };
+            result = answer.Outcome == SendOutcome.NoHandler ? result : (target, answer);
+            if (!(options.IsIdempotent ? MayRepeat(answer) : TopicRequests.IsNotBegun(answer)))
+            {
+                break;
+            }
+        }
+
+        return result;
+    }
+
+    private static bool MayRepeat(in Answer answer) =>
+        answer.Outcome is SendOutcome.NoHandler or SendOutcome.Unreachable or SendOutcome.Left or SendOutcome.Refused
+        && !Refusal.IsUnknownEncoding(answer.Error);
+
+    private TimeSpan TimeLeft(long deadline) => TimeSpan.FromTicks(deadline - host.TimeProvider.GetTicks());
+}

@@ -1,0 +1,48 @@
+using Gossip.Messaging;
+
+namespace Gossip.Topics;
+
+/// <summary>
+/// What both sides of a request to a topic agree on. A handler is announced as a subscription in a reserved queue group, under a reserved first level. So nodes
+/// of all versions spread it like any other subscription, and no publication matches it.
+/// </summary>
+internal static class TopicRequests
+{
+    public const string Group = "$request";
+
+    // A member reports the fate of its client with these reasons, because only refusals can be sent. Requesters compare them, so they must not change.
+    public const string ClientUnreachable = "the client that handles the topic cannot be reached";
+    public const string ClientLeft = "the client that got the request is gone";
+
+    private const string Prefix = Group + ".";
+
+    /// <summary>Gets the announced form of a topic or pattern that is known to be valid. The result may be too long.</summary>
+    public static string Announced(string text) => Prefix + text;
+
+    /// <summary>Gets the announced form of a topic or pattern.</summary>
+    /// <exception cref="TopicException">The text is not valid, or leaves no room for the reserved level.</exception>
+    public static string Checked(string text, bool isPattern)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return TopicSyntax.FindError(text, isPattern, out var position) is { } error ? throw new TopicException(text, position, error, isPattern)
+            : Announced(text) is var announced && TopicSyntax.FindError(announced, isPattern, out _) is null ? announced
+            : throw new TopicException(
+                $"'{text}' is too long for requests. Use at most {TopicLimits.MaxTopicBytes - Prefix.Length} bytes and {TopicLimits.MaxLevels - 1} levels.");
+    }
+
+    /// <summary>
+    /// Whether an answer shows that no handler began the request. Not every refusal does: a reply that cannot be delivered or read is refused, too.
+    /// </summary>
+    public static bool IsNotBegun(in Answer answer) => answer.Outcome is SendOutcome.NoHandler or SendOutcome.Unreachable
+        || (answer is { Outcome: SendOutcome.Refused, Error: { } reason }
+            && (reason is Refusal.Stopping or Refusal.WrongGeneration or Refusal.Expired or ClientUnreachable
+                || reason.StartsWith(Refusal.Overloaded, StringComparison.Ordinal)));
+}
+
+/// <summary>The handler of the requests to a pattern.</summary>
+internal sealed class RequestConsumer(string pattern, MessageHandler run, HandlerOptions options) : TopicConsumer(
+    pattern,
+    (context, token) => context.Verb == MessageVerb.Request
+        ? run(context, token)
+        : throw new AnswerException(new Answer(SendOutcome.NoHandler, $"topics that begin with {TopicRequests.Group} are reserved")),
+    options);
