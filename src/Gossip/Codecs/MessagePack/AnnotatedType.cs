@@ -15,11 +15,12 @@ internal static class AnnotatedType
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>
-    /// Whether MessagePack-CSharp generated the formatter at run time. A generated formatter that accesses private members is an
-    /// AnonymousSerializableFormatter; any other is in a dynamic assembly.
+    /// Whether MessagePack-CSharp generated the formatter of a type. At run time, it generates an AnonymousSerializableFormatter to access private members,
+    /// and otherwise a type in a dynamic assembly.
     /// </summary>
-    public static bool IsGenerated(object formatter) =>
-        formatter.GetType() is var type && (type.Assembly.IsDynamic || type.Name.StartsWith("AnonymousSerializableFormatter", StringComparison.Ordinal));
+    public static bool IsGenerated(object formatter, Type type) => formatter.GetType() is var formatterType
+        && (formatterType.Assembly.IsDynamic || formatterType.Name.StartsWith("AnonymousSerializableFormatter", StringComparison.Ordinal)
+            || IsSourceGenerated(formatterType, type));
 
     /// <summary>Whether the type has a member that can be set only through non-public access, which MessagePack-CSharp does not use by default.</summary>
     /// <exception cref="PayloadException">A member can be written but not read back.</exception>
@@ -61,6 +62,30 @@ internal static class AnnotatedType
         return new PayloadException(
             $"{actual} is sent as its base type {declared}, and would lose its members. Add [Union({nextKey}, typeof({actual.Name}))] to {declared.Name}, "
             + $"which must be abstract. Alternatively, register {actual.Name} and send the object as that type.");
+    }
+
+    /// <summary>
+    /// Whether the source generator of MessagePack-CSharp 3 wrote a formatter. It marks none of them, but nests them in the resolver that an attribute of the
+    /// assembly names. A formatter that accesses private members is nested in its own type instead.
+    /// </summary>
+    private static bool IsSourceGenerated(Type formatter, Type type)
+    {
+        var resolvers = formatter.Assembly.CustomAttributes
+            .Where(static attribute => attribute.AttributeType.FullName is "MessagePack.Internal.GeneratedAssemblyMessagePackResolverAttribute")
+            .Select(static attribute => attribute.ConstructorArguments[0].Value).ToArray();
+        for (var outer = formatter.DeclaringType; outer is not null; outer = outer.DeclaringType)
+        {
+            if (resolvers.Contains(outer))
+            {
+                return true;
+            }
+        }
+
+        return resolvers.Length > 0
+            && formatter.DeclaringType == (type.IsGenericType ? type.GetGenericTypeDefinition() : type)
+            && formatter.Name.Split('`')[0] == $"{type.Name.Split('`')[0]}Formatter"
+            && type.IsDefined(typeof(MessagePackObjectAttribute), inherit: false)
+            && !type.IsDefined(typeof(MessagePackFormatterAttribute), inherit: false);
     }
 
     private static bool HasKey(MemberInfo member, bool usesNamesAsKeys) => member.IsDefined(typeof(KeyAttribute))

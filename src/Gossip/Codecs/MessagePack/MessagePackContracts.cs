@@ -167,7 +167,7 @@ internal sealed class MessagePackContracts : IFormatterResolver
         }
 
         Type[]? losslessTypes = null;
-        if (AnnotatedType.IsGenerated(formatter))
+        if (AnnotatedType.IsGenerated(formatter, type))
         {
             formatter = IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type)
                 ? StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using MessagePack;
 
 namespace Gossip.Codecs;
@@ -22,7 +23,7 @@ internal static class UntrustedPayloads
 
     /// <summary>
     /// Gets the security settings for MessagePack-CSharp formatters. If the user's options trust the data, settings for untrusted data are used instead,
-    /// because payloads come from the network.
+    /// because payloads come from the network. Limits that the user has set are kept.
     /// </summary>
     public static MessagePackSecurity GetSecurity(MessagePackSerializerOptions? serializerOptions, int maxDepth)
     {
@@ -30,7 +31,15 @@ internal static class UntrustedPayloads
         var depth = configured.MaximumObjectGraphDepth == MessagePackSecurity.TrustedData.MaximumObjectGraphDepth
             ? maxDepth
             : configured.MaximumObjectGraphDepth;
-        return (configured.HashCollisionResistant ? configured : PayloadSecurity.Default).WithMaximumObjectGraphDepth(depth);
+        var security = (configured.HashCollisionResistant ? configured : PayloadSecurity.Default).WithMaximumObjectGraphDepth(depth);
+        try
+        {
+            return KeepDecompressedSize(configured, security);
+        }
+        catch (MissingMethodException)
+        {
+            return security; // the first releases of MessagePack-CSharp 3 have no such limit
+        }
     }
 
     /// <summary>
@@ -74,4 +83,10 @@ internal static class UntrustedPayloads
                 + "Send fewer or larger objects, or send the data as bytes.");
         }
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)] // so that the caller can catch a missing method
+    private static MessagePackSecurity KeepDecompressedSize(MessagePackSecurity configured, MessagePackSecurity security) =>
+        configured.MaximumDecompressedSize == MessagePackSecurity.TrustedData.MaximumDecompressedSize
+            ? security
+            : security.WithMaximumDecompressedSize(configured.MaximumDecompressedSize);
 }
