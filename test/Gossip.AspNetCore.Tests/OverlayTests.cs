@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Sockets;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -23,6 +24,48 @@ public sealed class OverlayTests
         await LocalCluster.FormedAsync(ana, ben, cleo);
         var reply = await cleo.Messages.RequestAsync(ana.Id, WebNode.Question, MessagePayload.FromText("there?"), cancellationToken: Cancel);
         Assert.Equal("re: there?", reply.ReadText());
+    }
+
+    /// <summary>The overlay of docs/discovery.md: each node has a name, and listens on a Unix socket of that name.</summary>
+    [Fact]
+    public async Task Nodes_form_a_cluster_over_Unix_sockets()
+    {
+        var folder = Directory.CreateTempSubdirectory("gossip-");
+        try
+        {
+            var (dialer, cluster, key) = (new UnixDialer(folder.FullName), LocalCluster.NewName(), GossipKeys.Generate());
+            using var anaListener = dialer.Listen("ana");
+            await using var ana = await StartAsync("ana", anaListener);
+            using var benListener = dialer.Listen("ben");
+            await using var ben = await StartAsync("ben", benListener, "ws://ana/");
+            await LocalCluster.FormedAsync(ana, ben);
+            await WebNode.TalkAsync(ana, ben);
+            await WebNode.TalkAsync(ben, ana);
+
+            async Task<GossipNode> StartAsync(string name, Socket listener, params string[] seeds)
+            {
+                var options = new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence, WebOnly = true, Dialer = dialer, EncryptionKeys = { key } };
+                options.Web.Address = $"ws://{name}/";
+                Array.ForEach(seeds, options.Seeds.Add);
+                var node = GossipNode.Create(options);
+                WebNode.Answer(node);
+                await node.StartAsync(Cancel);
+                _ = AcceptAsync(node, listener); // ends when the listener is disposed
+                return node;
+            }
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+
+        static async Task AcceptAsync(GossipNode node, Socket listener)
+        {
+            while (true)
+            {
+                _ = node.AcceptAsync(new NetworkStream(await listener.AcceptAsync(), ownsSocket: true));
+            }
+        }
     }
 
     [Fact]
@@ -58,6 +101,32 @@ public sealed class OverlayTests
         await Awaiting.UntilAsync(() => node.Runtime.Sockets.Counters.ConnectionsAccepted.Value == 1);
         await node.StopAsync(Cancel).InTime();
         Assert.True(await accepted.InTime());
+    }
+
+    private sealed class UnixDialer(string folder) : IGossipDialer
+    {
+        public Socket Listen(string name)
+        {
+            var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(folder, name)));
+            listener.Listen();
+            return listener;
+        }
+
+        public async ValueTask<Stream?> DialAsync(IPEndPoint? address, Uri? webAddress, CancellationToken cancellationToken)
+        {
+            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            try
+            {
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(Path.Combine(folder, webAddress!.Host)), cancellationToken);
+                return new NetworkStream(socket, ownsSocket: true);
+            }
+            catch
+            {
+                socket.Dispose();
+                throw;
+            }
+        }
     }
 
     private sealed class Deaf : IGossipDialer

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Discovery;
 using Gossip.Node;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -246,7 +247,8 @@ public sealed partial class GossipNode
     {
         var storedId = await SharingViolation.RetryAsync(() => StoreOwner.Find(_options), Time, cancellationToken).ConfigureAwait(false);
         var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, Logger) : null;
-        var plan = await AddressPlan.OpenAsync(_options, new SeedResolver(), Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
+        var seedResolver = SeedLookup.CreateResolver(_options.DnsServers, Time, SeededRandom.Mix(RandomSeed));
+        var plan = await AddressPlan.OpenAsync(_options, seedResolver, Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var random = new SeededRandom(RandomSeed);
         var runtime = NodeSetup.CreateRuntime(_options, storedId, plan, Keys, random, _context, StopInBackground);
         runtime.Add(Messages.Service, Topics, Streams.Service);

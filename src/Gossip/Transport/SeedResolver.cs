@@ -34,6 +34,9 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     private readonly HostLookup _hostLookup = hostLookup ?? System.Net.Dns.GetHostAddressesAsync;
     private readonly ServiceLookup _serviceLookup = serviceLookup ?? ((_, _) => throw new LookupException("this node has no DNS client"));
 
+    /// <summary>The lookup of the node's own DNS servers, or null if the system resolves host names.</summary>
+    public HostLookup? OwnHostLookup { get; } = hostLookup;
+
     /// <summary>
     /// Resolves an address to its distinct endpoints, in the order in which to try them. The IPv4 and IPv6 addresses of a name alternate.
     /// </summary>

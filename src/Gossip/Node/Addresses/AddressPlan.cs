@@ -46,9 +46,10 @@ internal sealed class AddressPlan : IDisposable
 
     /// <summary>Opens the sockets.</summary>
     public static async Task<AddressPlan> OpenAsync(
-        GossipOptions options, SeedResolver resolver, NetworkGate gate, TlsLinks? tls, TimeProvider time, CancellationToken cancellationToken)
+        GossipOptions options, SeedResolver seedResolver, NetworkGate gate, TlsLinks? tls, TimeProvider time, CancellationToken cancellationToken)
     {
-        var dialer = new WebDialer(options.Web, time);
+        var hosts = seedResolver.OwnHostLookup is { } lookup ? new WebHosts(lookup, Dns.GetHostAddressesAsync, time) : null;
+        var dialer = new WebDialer(options.Web, time, hosts);
         SocketTransport? transport = null;
         try
         {
@@ -66,7 +67,8 @@ internal sealed class AddressPlan : IDisposable
             }
 
             var addresses = options.Client || options.WebOnly ? OwnAddress.None
-                : await OwnAddress.ResolveAsync(options, resolver, OwnAddress.GetMachineAddresses, cancellationToken).ConfigureAwait(false);
+                : await OwnAddress.ResolveAsync(options, new SeedResolver(), seedResolver, OwnAddress.GetMachineAddresses, cancellationToken)
+                    .ConfigureAwait(false);
             transport = options.BindAddress is null && !options.Client && !options.WebOnly ? BindLoopback(options, dialer, gate, tls, time)
                 : SocketTransport.Bind(CreateTransportOptions(options, dialer, gate, tls, time, addresses.Bind));
             var advertised = addresses.GetAdvertised(transport.LocalEndpoint.Port);

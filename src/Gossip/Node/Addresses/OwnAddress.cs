@@ -17,16 +17,22 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
 
     /// <summary>Determines the addresses from valid options.</summary>
     /// <param name="options">The options.</param>
-    /// <param name="resolver">Resolves names.</param>
+    /// <param name="resolver">Resolves the node's own names.</param>
+    /// <param name="seedResolver">Resolves the names of seeds.</param>
     /// <param name="getMachineAddresses">Gets the addresses of this machine that other nodes may be able to reach, most likely first.</param>
     /// <param name="cancellationToken">Cancels the lookups.</param>
     /// <exception cref="GossipAddressException">With these options, other nodes would not be able to reach this node.</exception>
     public static async Task<OwnAddress> ResolveAsync(
-        GossipOptions options, SeedResolver resolver, Func<IEnumerable<IPAddress>> getMachineAddresses, CancellationToken cancellationToken)
+        GossipOptions options,
+        SeedResolver resolver,
+        SeedResolver seedResolver,
+        Func<IEnumerable<IPAddress>> getMachineAddresses,
+        CancellationToken cancellationToken)
     {
-        var bind = await ResolveBindAsync(options, resolver, cancellationToken).ConfigureAwait(false);
+        var bind = await ResolveBindAsync(options, resolver, seedResolver, cancellationToken).ConfigureAwait(false);
         var advertised = options.AdvertiseAddress is { } text
-            ? await ResolveAdvertisedAsync(GossipAddress.ParseAdvertised(text), bind, options.Seeds, resolver, getMachineAddresses, cancellationToken)
+            ? await ResolveAdvertisedAsync(
+                    GossipAddress.ParseAdvertised(text), bind, options.Seeds, resolver, seedResolver, getMachineAddresses, cancellationToken)
                 .ConfigureAwait(false)
             : GetDefaultAdvertised(bind, getMachineAddresses) ?? throw new GossipAddressException(
                 $"BindAddress '{options.BindAddress}' listens on all addresses, but this machine has only loopback addresses. "
@@ -63,7 +69,8 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         .Select(unicast => unicast.Address)
         .Where(IsReachable);
 
-    private static async Task<NodeEndpoint> ResolveBindAsync(GossipOptions options, SeedResolver resolver, CancellationToken cancellationToken)
+    private static async Task<NodeEndpoint> ResolveBindAsync(
+        GossipOptions options, SeedResolver resolver, SeedResolver seedResolver, CancellationToken cancellationToken)
     {
         var address = GossipAddress.ParseBind(options.BindAddress ?? IPAddress.Loopback.ToString());
         var bind = SelectPreferred(await resolver.ResolveAsync(address, cancellationToken).ConfigureAwait(false), preferIpv4: true);
@@ -71,7 +78,7 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
             && (address.Ip is null ? IsLoopbackAlias(address, bind) : options.AdvertiseAddress is null && options.Web.Address is null);
         foreach (var seed in isUnreachable ? options.Seeds : [])
         {
-            if (await IsRemoteSeedAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
+            if (await IsRemoteSeedAsync(seed, seedResolver, cancellationToken).ConfigureAwait(false))
             {
                 throw new GossipAddressException(
                     $"BindAddress '{options.BindAddress ?? address.Host}' resolves to the loopback address {bind.ToIPAddress()}, "
@@ -101,6 +108,7 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         NodeEndpoint bind,
         IEnumerable<string> seeds,
         SeedResolver resolver,
+        SeedResolver seedResolver,
         Func<IEnumerable<IPAddress>> getMachineAddresses,
         CancellationToken cancellationToken)
     {
@@ -117,7 +125,7 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
 
         foreach (var seed in seeds)
         {
-            if (await IsRemoteSeedAsync(seed, resolver, cancellationToken).ConfigureAwait(false))
+            if (await IsRemoteSeedAsync(seed, seedResolver, cancellationToken).ConfigureAwait(false))
             {
                 throw new GossipAddressException(
                     $"AdvertiseAddress '{address.Host}' is {advertised.ToIPAddress()}, and this machine has only loopback addresses, "

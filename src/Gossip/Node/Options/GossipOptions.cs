@@ -86,7 +86,8 @@ public class GossipOptions
 
     /// <summary>
     /// The DNS servers that resolve the seeds' host names, in order: <c>ip</c>, <c>ip:port</c> or <c>[ipv6]:port</c>. The default port is 53. If any
-    /// servers are set, the machine's hosts file does not apply to seeds. Default: empty, which uses the system's DNS servers.
+    /// servers are set, the machine's hosts file does not apply to seeds. They are also asked first for the host of every URL that the node dials.
+    /// Default: empty, which uses the system's DNS servers.
     /// </summary>
     public IList<string> DnsServers { get; } = [];
 

@@ -13,7 +13,7 @@ internal sealed class WebDialer : IDisposable
     private readonly TimeProvider _time;
     private readonly HttpMessageInvoker _client;
 
-    public WebDialer(WebOptions options, TimeProvider time)
+    public WebDialer(WebOptions options, TimeProvider time, WebHosts? hosts)
     {
         _token = options.Token;
         _time = time;
@@ -23,6 +23,7 @@ internal sealed class WebDialer : IDisposable
             AllowAutoRedirect = false, // the token must not be sent to another server
             ActivityHeadersPropagator = null, // a connection outlives the trace of the call that opened it
             EnableMultipleHttp2Connections = true, // the nodes behind one proxy can need more streams than one HTTP/2 connection allows
+            ConnectCallback = hosts is null ? null : hosts.ConnectAsync,
         };
         handler.SslOptions.RemoteCertificateValidationCallback = options.ServerCertificateValidation;
         handler.SslOptions.CertificateRevocationCheckMode = options.RevocationMode;
