@@ -298,14 +298,14 @@ public sealed class GossipTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until all nodes know each other and the table has a majority.</summary>
+    /// <summary>Waits until all nodes know all members, and the table has a majority.</summary>
     private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         await UntilAsync(
-            () => _nodes.Values.All(node => _nodes.Values.All(other => node.View.Find(other.Id)?.State == MemberState.Alive)),
+            () => _nodes.Values.All(node => _nodes.Values.All(other => other.Options.Client || node.View.Find(other.Id)?.State == MemberState.Alive)),
             null,
             cancellationToken).ConfigureAwait(false);
-        var voters = _nodes.Values.Where(static node => node.Options.Table is { Votes: true }).ToArray();
+        var voters = _nodes.Values.Where(static node => node.Options is { Client: false, Table.Votes: true }).ToArray();
         if (voters.Length > 0)
         {
             await RunAsync(WaitForQuorumAsync(), cancellationToken).ConfigureAwait(false);

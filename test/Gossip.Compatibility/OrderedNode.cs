@@ -30,13 +30,15 @@ public static class OrderedNode
     /// <param name="cluster">The cluster's name.</param>
     /// <param name="key">Seals all traffic; empty: nothing does.</param>
     /// <param name="seeds">Other nodes; without any this one makes the table.</param>
-    public static async Task RunAsync(string cluster, string key, string[] seeds)
+    /// <param name="isClient">Whether the node is a client.</param>
+    public static async Task RunAsync(string cluster, string key, string[] seeds, bool isClient = false)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(seeds);
         var options = new GossipOptions
         {
             ClusterName = cluster,
+            Client = isClient,
             BindAddress = "127.0.0.1:0",
             Profile = Enum.Parse<GossipProfile>(Environment.GetEnvironmentVariable("GOSSIP_TEST_PROFILE") ?? nameof(GossipProfile.Local)),
             Tags = { Tag },
@@ -57,7 +59,7 @@ public static class OrderedNode
         await using var node = await GossipNode.StartAsync(options);
         using var notes = node.Messages.Handle<Note>((note, _, _) => Hear(note));
         using var questions = node.Messages.HandleRequest<Question, Answer>((question, _, _) => ValueTask.FromResult(new Answer("released: " + question.Text)));
-        await using var topic = await node.Topics.SubscribeAsync<Note>("news.*", (note, _, _) => Hear(note));
+        await using var topic = isClient ? null : await node.Topics.SubscribeAsync<Note>("news.*", (note, _, _) => Hear(note));
         Console.WriteLine($"{node.Id} {node.View.Local.Address}");
         while (await Console.In.ReadLineAsync() is { } line)
         {

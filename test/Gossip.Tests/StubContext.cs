@@ -36,6 +36,8 @@ internal class StubContext : INodeContext, INodeHooks
 
     public IClientLinks Clients => (IClientLinks)this;
 
+    public ClientDirectory ClientDirectory => field ??= new(this);
+
     public int MaxDatagramSize { get; init; } = 1200;
 
     public bool MayRelay => true;

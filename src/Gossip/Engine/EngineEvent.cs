@@ -32,6 +32,12 @@ internal enum EngineEventKind
 
     /// <summary>A new node was refused, or it withdrew its request to join. <see cref="EngineEvent.Reason"/> says why.</summary>
     NewcomerRefused,
+
+    /// <summary>A client has joined through this node, or has sent its own statement.</summary>
+    ClientSeen,
+
+    /// <summary>A client has polled this node, which is its contact.</summary>
+    ClientPolled,
 }
 
 /// <summary>The outcome of a join.</summary>

@@ -131,7 +131,7 @@ internal sealed class PacketHandler(
         switch (kind)
         {
             case MessageKind.Ping when ProbeMessage.TryRead(body, out var ping):
-                OnPing(ping, source, sender);
+                OnPing(ping, header.Sender, source, sender);
                 break;
             case MessageKind.Ack when ProbeMessage.TryRead(body, out var ack):
                 OnAck(ack, header.Sender.Id, source, sender);
@@ -145,7 +145,7 @@ internal sealed class PacketHandler(
             case MessageKind.Member when context.Table.MatchesCachedStatement(body):
                 break; // already known; this is the most frequent case, because each statement about a member reaches a node many times
             case MessageKind.Member when MemberStatement.TryRead(body, out var statement):
-                OnStatement(statement, header.Sender.Id, source);
+                OnStatement(statement, header.Sender, source);
                 break;
             case MessageKind.Facts:
                 facts.OnFacts(body, source, sender);
@@ -185,8 +185,13 @@ internal sealed class PacketHandler(
         }
     }
 
-    private void OnStatement(in MemberStatement statement, NodeId senderId, in PacketSource source)
+    private void OnStatement(in MemberStatement statement, NodeInstance from, in PacketSource source)
     {
+        if (statement.IsClient && statement.Subject == from && source.IsStream)
+        {
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = from });
+        }
+
         if (rules.IsKnown(statement, out var known))
         {
             facts.OnVersionReported(known, statement.FactsVersion);
@@ -194,7 +199,7 @@ internal sealed class PacketHandler(
             return;
         }
 
-        rules.Apply(statement, senderId);
+        rules.Apply(statement, from.Id);
         if (rules.IsDisproved(statement, out var accused))
         {
             var writer = context.Packets.BeginDatagram();
@@ -224,12 +229,17 @@ internal sealed class PacketHandler(
         }
     }
 
-    private void OnPing(in ProbeMessage ping, in PacketSource source, Member? sender)
+    private void OnPing(in ProbeMessage ping, NodeInstance from, in PacketSource source, Member? sender)
     {
         var self = context.Self;
         if (ping.Target.Id != self.Id)
         {
             return; // the ping is for another node that used to have this address
+        }
+
+        if (sender is null && source.IsStream && ClientContact.IsPoll(ping))
+        {
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientPolled) { Subject = from });
         }
 
         var writer = context.Packets.BeginDatagram();

@@ -8,8 +8,8 @@ namespace Gossip.Messaging;
 /// <summary>Builds the parts of messaging, gives them the packets and views of the node, and stops them in order.</summary>
 internal sealed class MessagingService : INodeService
 {
-    /// <summary>The concurrency limit for the library's own requests. Their handlers wait only briefly, if at all.</summary>
-    private const int LibraryRequestConcurrency = 4;
+    /// <summary>The concurrency limit for the library's own requests. Only the handler that forwards to clients waits for long.</summary>
+    private const int LibraryRequestConcurrency = 4 + ClientForwarder.Concurrency;
 
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
     private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
@@ -57,6 +57,7 @@ internal sealed class MessagingService : INodeService
         Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout);
         Handlers = new HandlerTable(Queue);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
+        new ClientForwarder(host, Sender).Serve(Handlers);
         _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);

@@ -11,6 +11,13 @@ public sealed partial class GossipNode
     public IAsyncEnumerable<ClusterChange> WatchAsync(CancellationToken cancellationToken = default) => _context.Views.ReadChangesAsync(cancellationToken);
 
     /// <inheritdoc/>
+    public IReadOnlyList<ConnectedClient> Clients => [.. _context.ClientDirectory.Current.Values];
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<ClientChanged> WatchClientsAsync(CancellationToken cancellationToken = default) =>
+        _context.ClientDirectory.WatchAsync(cancellationToken);
+
+    /// <inheritdoc/>
     public Task<ClusterView> WaitForMembersAsync(int count, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);

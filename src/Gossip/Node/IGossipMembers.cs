@@ -22,6 +22,22 @@ public interface IGossipMembers
     /// <returns>The changes.</returns>
     IAsyncEnumerable<ClusterChange> WatchAsync(CancellationToken cancellationToken = default);
 
+    /// <summary>Gets a snapshot of the clients that are connected to this node, ordered by id. A client can be connected to several members.</summary>
+    /// <remarks>
+    /// A client is listed a moment after it joins through this node or first sends to it. It is removed when its connection closes, or when it stops
+    /// answering. To send to the clients of all members, use <see cref="Target.Clients"/>.
+    /// </remarks>
+    IReadOnlyList<ConnectedClient> Clients { get; }
+
+    /// <summary>
+    /// Enumerates the changes of <see cref="Clients"/> until the node stops. The enumeration begins with an <see cref="ClusterChangeKind.Added"/> change for
+    /// each connected client.
+    /// </summary>
+    /// <remarks>A slow reader misses a client that came and went. A client with a new generation is removed and added.</remarks>
+    /// <param name="cancellationToken">Ends the enumeration.</param>
+    /// <returns>The changes.</returns>
+    IAsyncEnumerable<ClientChanged> WatchClientsAsync(CancellationToken cancellationToken = default);
+
     /// <summary>
     /// Waits until the cluster has at least the given number of present members, including this node. It can be called before the node starts.
     /// </summary>

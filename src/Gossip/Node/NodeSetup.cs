@@ -44,7 +44,7 @@ internal static class NodeSetup
             SeedLookup.CreateResolver(options.DnsServers, time, random.NextUInt64()),
             SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger),
             onFailed);
-        var runtime = new NodeRuntime(setup, node.Views, time, logger);
+        var runtime = new NodeRuntime(setup, node.Views, node.ClientDirectory, time, logger);
         runtime.Seeds.Add(plan.Seeds, options.GuessesSeeds());
         RuntimeMetrics.Register(node.Meter, runtime);
         return runtime;

@@ -33,6 +33,8 @@ internal interface INodeContext
 
     IClientLinks Clients { get; }
 
+    ClientDirectory ClientDirectory { get; }
+
     /// <summary>The largest datagram in bytes, including the packet header.</summary>
     int MaxDatagramSize { get; }
 

@@ -21,6 +21,7 @@ internal sealed class NodeContext : INodeContext
         var safeLogger = new SafeLogger(logger);
         Hooks = new HookFeed(Views, safeLogger);
         (Logger, TimeProvider) = (new HookLogger(safeLogger, Hooks), time);
+        ClientDirectory = new ClientDirectory(this);
         Meter = new NodeMeter(meterFactory?.Create(new MeterOptions(NodeMeter.Name)) ?? new Meter(NodeMeter.Name));
         Meter.Counter("gossip.hooks.dropped", "{event}", "Events that were dropped because a hook was too slow.", () => Hooks.Dropped);
     }
@@ -46,6 +47,8 @@ internal sealed class NodeContext : INodeContext
     public ITransport Transport => Runtime.Transport;
 
     public IClientLinks Clients => Runtime.Pump.Links;
+
+    public ClientDirectory ClientDirectory { get; }
 
     public int MaxDatagramSize => Runtime.MaxDatagramSize;
 
@@ -97,6 +100,7 @@ internal sealed class NodeContext : INodeContext
         if (state == GossipNodeState.Stopped)
         {
             Views.Complete();
+            ClientDirectory.Close();
             Hooks.Complete();
             Meter.Dispose();
         }

@@ -18,6 +18,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     private readonly SealedTransport _transport;
     private readonly PendingJoins _joins = new();
     private readonly RuntimeReport _report;
+    private readonly ClientDirectory _clients;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
@@ -26,8 +27,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
     private Task _seedLoop = Task.CompletedTask;
     private volatile bool _leaving;
 
-    public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, TimeProvider time, ILogger logger)
+    public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, ClientDirectory clients, TimeProvider time, ILogger logger)
     {
+        (_clients, Services) = (clients, [clients]);
         (_setup, Identity, Views, _time, _logger, Stopped) = (setup, setup.Identity, views, time, logger, _stop.Token);
         _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
         _transport = new SealedTransport(setup.Transport, setup.Keys, setup.SealScope, SealCapacity.For(setup.Engine.MaxMembers), _report, time);
@@ -54,7 +56,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     public Feed<ClusterView> Views { get; }
 
     /// <summary>The features. They get events in this order. Those that are disposable end in the opposite order, while the network is still open.</summary>
-    public ImmutableArray<INodeService> Services { get; private set; } = [];
+    public ImmutableArray<INodeService> Services { get; private set; }
 
     public ITransport Transport => _transport;
 
@@ -249,6 +251,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
                 }
 
                 _joins.OnSettled(engineEvent);
+                break;
+            case EngineEventKind.ClientSeen or EngineEventKind.ClientPolled:
+                _clients.OnSeen(engineEvent.Subject, Pump.Links.FindAddress(engineEvent.Subject.Id), polls: engineEvent.Kind == EngineEventKind.ClientPolled);
                 break;
             case EngineEventKind.Introduced:
                 _introduced.TrySetResult();

@@ -54,7 +54,11 @@ internal sealed class PacketSwitch(
         }
         else
         {
-            pump.Links.Add(connection, header.Sender);
+            if (pump.Links.Add(connection, header.Sender) && connection.Peer.IsNone && IsReadable(header) && views.Current.Find(header.Sender.Id) is null)
+            {
+                connection.TrySend(ClientDirectory.CreateQuery(header with { Sender = identity.Instance }, header.Sender)); // it may be a client
+            }
+
             Pass(header, packet.Span, connection);
         }
 
@@ -92,9 +96,12 @@ internal sealed class PacketSwitch(
 
     private static bool IsForPump(PacketKind kind) => kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.Stream);
 
+    private bool IsReadable(in PacketHeader header) =>
+        header.ClusterHash == identity.ClusterHash && header.KeyId == 0 && identity.Versions.Contains(header.Version);
+
     private void Pass(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
-        if (header.ClusterHash != identity.ClusterHash || header.KeyId != 0 || !identity.Versions.Contains(header.Version))
+        if (!IsReadable(header))
         {
             return;
         }

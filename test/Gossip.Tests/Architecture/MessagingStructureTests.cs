@@ -36,13 +36,14 @@ public sealed class MessagingStructureTests
     }
 
     [Fact]
-    public void Only_public_facades_and_generated_log_messages_are_partial()
+    public void Only_public_facades_and_generated_code_are_partial()
     {
         Assert.Empty(
             from file in Files("Messaging")
             from type in Parse(file).DescendantNodes().OfType<TypeDeclarationSyntax>()
             where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !type.Modifiers.Any(SyntaxKind.PublicKeyword)
             where !type.Members.Any(static member => member.Modifiers.Any(SyntaxKind.PartialKeyword))
+            where !type.AttributeLists.ToString().Contains("WireMessage", StringComparison.Ordinal)
             select type.Identifier.Text);
     }
 

@@ -41,6 +41,8 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
             await TalkAsync(first, ours, heard);
             await VoteAsync([first, second], ours);
             await LockAsync(first, ours);
+            await using var client = await ReleasedNode.StartClientAsync(assembly, cluster.Name, key, LocalCluster.Address(ours[0]));
+            await ReachClientAsync(client, [first, second], ours);
             await SubscribeToManyAsync(assembly, cluster, key, first, ours[1]);
         }
     }
@@ -119,6 +121,18 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
 
         await using var late = await ReleasedNode.StartAsync(assembly, cluster.Name, key, LocalCluster.Address(subscriber));
         await Awaiting.UntilAsync(async () => await late.DoAsync("publish many.1500 late") == "True" && heard.Contains("late"));
+    }
+
+    /// <summary>A released client is listed by each member that it uses, and gets a message once. Released members cannot list their clients.</summary>
+    private static async Task ReachClientAsync(ReleasedNode client, ReleasedNode[] released, GossipNode[] ours)
+    {
+        await Awaiting.UntilAsync(async () => await client.DoAsync($"ask {ours[1].Id} how?") == "ours:-how?");
+        await Awaiting.UntilAsync(() => ours.All(node => node.Clients.Any(each => each.Id == client.Id)));
+
+        var sent = await ours[1].Messages.SendAsync(Target.Clients, new Note("to-clients"), new SendOptions { Timeout = Awaiting.Silence }, Token);
+        Assert.Equal([client.Id], sent.Targets.Where(static target => target.Succeeded).Select(static target => target.Target.Id));
+        Assert.Equal(released.Select(static node => node.Id).Order(), sent.Targets.Where(static target => target.Outcome == SendOutcome.NoHandler).Select(static target => target.Target.Id));
+        Assert.Equal("to-clients", await client.DoAsync("heard"));
     }
 
     private static async Task MeetAsync(ReleasedNode[] released, GossipNode[] ours)

@@ -11,9 +11,13 @@ internal sealed class ReleasedNode : IAsyncDisposable
 
     public string Address { get; private set; } = "";
 
-    public static async Task<ReleasedNode> StartAsync(string assembly, string cluster, string key, params string[] seeds)
+    public static Task<ReleasedNode> StartAsync(string assembly, string cluster, string key, params string[] seeds) => RunAsync([assembly, "node", cluster, key, .. seeds]);
+
+    public static Task<ReleasedNode> StartClientAsync(string assembly, string cluster, string key, string seed) => RunAsync([assembly, "client", cluster, key, seed]);
+
+    private static async Task<ReleasedNode> RunAsync(string[] arguments)
     {
-        var node = new ReleasedNode(TestProcess.Start("dotnet", [assembly, "node", cluster, key, .. seeds]));
+        var node = new ReleasedNode(TestProcess.Start("dotnet", arguments));
         try
         {
             var line = (await node._process.ReadLineAsync()).Split(' ');

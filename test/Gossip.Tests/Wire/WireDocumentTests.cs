@@ -79,6 +79,7 @@ public class WireDocumentTests
             ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time }).Encode()),
             ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
+            .. Messaging.ClientFanOutTests.Samples(),
         ];
     }
 

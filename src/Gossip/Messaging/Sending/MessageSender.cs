@@ -39,6 +39,12 @@ internal sealed class MessageSender(
                 : SendAsync(Target.Recipient.Of(view, id).ResolveClient(host.Clients), type, payload, options, cancellationToken);
         }
 
+        if (ReferenceEquals(target, Target.Clients))
+        {
+            // The payload is copied, because it is read after the members have answered, and the caller may reuse its memory before.
+            return new(new ClientFanOut(host, this, type, payload.Copy(), options, cancellationToken).SendAsync());
+        }
+
         var recipients = Resolve(target);
         return ReferenceEquals(target, Target.All) && !recipients.IsEmpty
             ? BroadcastAsync(recipients, type, payload, options, cancellationToken)

@@ -20,6 +20,14 @@ public abstract class Target
     /// <summary>All present members.</summary>
     public static Target All { get; } = new Filtered(_ => true);
 
+    /// <summary>All clients of the cluster, for <c>SendAsync</c> only. Each gets the message at most once, through one of its members.</summary>
+    /// <remarks>
+    /// The result has the outcome at each client. It also has a failure for each member that did not list its clients. At a client,
+    /// <see cref="MessageContext.Sender"/> is the member that forwarded the message. Messages that are sent at the same time can arrive in any order.
+    /// Requests, <see cref="Random"/> and <see cref="RoundRobin"/> cannot use this target: the call throws <see cref="NotSupportedException"/>.
+    /// </remarks>
+    public static Target Clients { get; } = new AllClients();
+
     /// <summary>
     /// Creates a target for one node, or for a client that is connected to this node. If the node is unknown or not present, the outcome is
     /// <see cref="SendOutcome.Unreachable"/> or <see cref="SendOutcome.Left"/>.
@@ -169,6 +177,12 @@ public abstract class Target
         /// <summary>Looks up an unknown recipient among the connected clients, because the cluster view does not contain clients.</summary>
         public Recipient ResolveClient(IClientLinks clients) =>
             Member is null && clients.Find(Instance.Id) is { } client ? new Recipient(client, null, IsClient: true) : this;
+    }
+
+    private sealed class AllClients : Target
+    {
+        internal override IEnumerable<Recipient> Select(ClusterView view) => throw new NotSupportedException(
+            "Target.Clients works only with SendAsync, and not inside another target. To reach single clients, use the ids in GossipNode.Clients.");
     }
 
     private sealed class SingleNode(NodeId id) : Target

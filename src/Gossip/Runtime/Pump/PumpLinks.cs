@@ -14,22 +14,47 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
     // The latest connection of each node. It never has more entries than _connections.
     private readonly ConcurrentDictionary<NodeId, (ITransportConnection Connection, NodeInstance Peer)> _latestByNode = new();
 
-    /// <summary>Records the sender of a connection's first packet as the connection's peer.</summary>
-    public void Add(ITransportConnection connection, NodeInstance peer)
+    private readonly Lock _gate = new(); // for changes of _latestByNode
+
+    /// <summary>Records the sender of a connection's first packet as the connection's peer. Returns false for later packets.</summary>
+    public bool Add(ITransportConnection connection, NodeInstance peer)
     {
-        if (_connections.TryAdd(connection.Id, (connection, peer)))
+        if (!_connections.TryAdd(connection.Id, (connection, peer)))
+        {
+            return false;
+        }
+
+        lock (_gate)
         {
             _latestByNode[peer.Id] = (connection, peer);
+            return true;
         }
     }
 
+    /// <summary>Forgets a connection. If its node has another one, that takes its place.</summary>
     public void Remove(ITransportConnection connection)
     {
-        if (_connections.TryRemove(connection.Id, out var known))
+        lock (_gate)
         {
-            _latestByNode.TryRemove(new KeyValuePair<NodeId, (ITransportConnection, NodeInstance)>(known.Peer.Id, known));
+            if (!_connections.TryRemove(connection.Id, out var known) || _latestByNode.GetValueOrDefault(known.Peer.Id).Connection != known.Connection)
+            {
+                return;
+            }
+
+            var others = _connections.Where(other => other.Value.Peer == known.Peer).OrderBy(static other => other.Key).ToList();
+            if (others is [.., var latest])
+            {
+                _latestByNode[known.Peer.Id] = latest.Value;
+            }
+            else
+            {
+                _latestByNode.TryRemove(known.Peer.Id, out _);
+            }
         }
     }
+
+    /// <summary>Gets the other side's socket of a node's connection, or the default value.</summary>
+    public NodeEndpoint FindAddress(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Connection.RemoteEndpoint : default;
 
     public NodeInstance? Find(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Peer : null;
 

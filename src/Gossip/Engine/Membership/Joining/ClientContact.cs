@@ -33,6 +33,9 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
 
     public long NextDeadline => _next;
 
+    /// <summary>Whether a ping is a client's poll. The pings of members have other ranges of sequence numbers.</summary>
+    public static bool IsPoll(in ProbeMessage ping) => ping.Sequence / FirstSequence == 1;
+
     public void Start() => _next = context.Now.Ticks;
 
     public void Stop() => _next = long.MaxValue;

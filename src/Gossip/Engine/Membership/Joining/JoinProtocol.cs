@@ -104,6 +104,10 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         {
             ReportRefusal(statement.Subject, statement.Endpoint, reason);
         }
+        else if (status == JoinStatus.Accepted && statement.IsClient)
+        {
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = header.Sender });
+        }
 
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
         JoinMessage.Write(
