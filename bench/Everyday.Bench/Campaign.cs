@@ -1,0 +1,122 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Security.Cryptography;
+using Samples;
+
+namespace Everyday.Bench;
+
+/// <summary>Starts the processes of each system once, and lets the systems take turns at each row, so that they meet the same machine.</summary>
+internal sealed class Campaign(int runs, bool hasStore, CancellationToken token) : IDisposable
+{
+    /// <summary>The runtime needs seconds to optimise code while all cores are busy.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan Lead = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("everyday");
+    private readonly Dictionary<SystemName, Process[]> _agents = []; // the caller comes first
+    private readonly List<Process> _processes = [];
+    private long _failures;
+
+    /// <summary>Prints a table, and returns whether all calls succeeded.</summary>
+    public async Task<bool> RunAsync(IEnumerable<Row> rows)
+    {
+        Console.WriteLine($"Calls a second: median (worst) of {runs} runs on {Environment.ProcessorCount} cores. Ratios are medians of those of each run.\n");
+        Console.WriteLine("| Call | with key and metrics | peer | | ratio | goal | to the same without metrics |\n|---|---:|---|---:|---:|---:|---:|");
+        foreach (var row in rows)
+        {
+            SystemName[] systems = [SystemName.Gossip, SystemName.GossipWithoutMetrics, row.Peer];
+            List<double>[] rates = [[], [], []];
+            for (var run = 0; run < runs; run++)
+            {
+                for (var i = 0; i < systems.Length; i++)
+                {
+                    rates[i].Add(await MeasureAsync(systems[i], row, run == 0 ? WarmUp : Lead));
+                }
+            }
+
+            var (ratio, toUnmeasured) = (Median(rates[0].Zip(rates[2], static (a, b) => a / b)), Median(rates[0].Zip(rates[1], static (a, b) => a / b)));
+            var goal = row.Goal == 0 ? "" : $"{row.Goal:0.0}{(ratio < row.Goal ? " MISSED" : "")}";
+            Console.WriteLine($"| {row.Name} | {Describe(rates[0])} | {row.Peer} | {Describe(rates[2])} | {ratio:0.00} | {goal} | {toUnmeasured:0.00} |");
+        }
+
+        Console.WriteLine($"\n{_failures} calls failed.");
+        return _failures == 0;
+
+        static string Describe(List<double> rates) => $"{Median(rates):0} ({rates.Min():0})";
+    }
+
+    public void Dispose()
+    {
+        foreach (var process in Enumerable.Reverse(_processes))
+        {
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+        }
+
+        _directory.Delete(recursive: true);
+    }
+
+    private static double Median(IEnumerable<double> values)
+    {
+        var sorted = values.Order().ToArray();
+        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+
+    private async Task<double> MeasureAsync(SystemName system, Row row, TimeSpan lead)
+    {
+        var agents = _agents.GetValueOrDefault(system) ?? (_agents[system] = await StartAsync(system));
+        var counting = row.Receivers == 0 ? agents[..1] : agents[1..(1 + row.Receivers)];
+        await AskAsync(agents[0], $"start {row.Work} {row.AtATime}");
+        await Task.Delay(lead, token);
+        var before = await Task.WhenAll(counting.Select(CountAsync));
+        await Task.Delay(Measured, token);
+        var after = await Task.WhenAll(counting.Select(CountAsync));
+        _failures += long.Parse(await AskAsync(agents[0], "stop"), CultureInfo.InvariantCulture);
+        await Task.Delay(Lead, token); // for what is still on its way
+        return before.Zip(after, static (from, to) => (to.Count - from.Count) / Stopwatch.GetElapsedTime(from.At, to.At).TotalSeconds).Min();
+    }
+
+    private async Task<(long Count, long At)> CountAsync(Process agent)
+    {
+        var words = (await AskAsync(agent, "count")).Split(' ');
+        return (long.Parse(words[0], CultureInfo.InvariantCulture), long.Parse(words[1], CultureInfo.InvariantCulture));
+    }
+
+    private async Task<string> AskAsync(Process agent, string command)
+    {
+        await agent.StandardInput.WriteLineAsync(command.AsMemory(), token);
+        return await agent.StandardOutput.ReadLineAsync(token).AsTask().WaitAsync(Patience, token) ?? throw new IOException($"A process ended instead of answering '{command}'.");
+    }
+
+    private async Task<Process[]> StartAsync(SystemName system)
+    {
+        var (ports, home) = (FreePorts.Find(6), _directory.CreateSubdirectory(system.ToString()).FullName);
+        foreach (var server in Servers.Of(system, ports, home))
+        {
+            var process = Start(server[0], server[1..], isServer: true);
+            process.BeginOutputReadLine();
+            process.BeginErrorReadLine();
+        }
+
+        await Servers.WaitAsync(system, ports[0], token).WaitAsync(Patience, token);
+        var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+        var count = system == SystemName.Etcd ? 1 : hasStore ? 3 : 4;
+        Process[] agents =
+        [
+            .. Enumerable.Range(0, count).Select(number => Start(
+                Environment.ProcessPath!, [Agent.Verb, .. new AgentSettings(system, number, ports[..count], key, hasStore ? home : "").ToArguments()], isServer: false)),
+        ];
+        await Task.WhenAll(agents.Select(CountAsync));
+        return agents;
+    }
+
+    private Process Start(string program, string[] arguments, bool isServer)
+    {
+        _processes.Add(Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = isServer })!);
+        return _processes[^1];
+    }
+}
