@@ -132,7 +132,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         TopicSyntax.ThrowIfInvalidTopic(topic);
         MessageTypeNumber.Checked(type);
         _messages.ThrowIfStopping();
-        return _publications.RunAsync(new(Target.All, topic, type, payload, options ?? SendOptions.Default), cancellationToken);
+
+        // The task must not be a pooled one: programs may block on it, or await it twice.
+        return _publications.RunAsync(new(Target.All, topic, type, payload, options ?? SendOptions.Default), cancellationToken).Preserve();
     }
 
     /// <inheritdoc/>

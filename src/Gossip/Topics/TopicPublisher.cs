@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -57,6 +58,7 @@ internal sealed class TopicPublisher(
             : sending.IsCompletedSuccessfully ? new(route.ResultOf(sending.Result))
             : AwaitAsync(route, sending);
 
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
         static async ValueTask<PublishResult> AwaitAsync(TopicRoute route, ValueTask<SendResult> sending) =>
             route.ResultOf(await sending.ConfigureAwait(false));
     }

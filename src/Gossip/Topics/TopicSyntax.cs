@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 
 namespace Gossip.Topics;
@@ -12,6 +13,10 @@ internal static class TopicSyntax
     private const char SingleLevelChar = '*';
     private const char MultiLevelChar = '>';
 
+    /// <summary>The visible characters of ASCII, without the wildcards.</summary>
+    private static readonly SearchValues<char> Plain = SearchValues.Create(
+        [.. Enumerable.Range('!', '~' - '!' + 1).Select(static c => (char)c).Except([SingleLevelChar, MultiLevelChar])]);
+
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
     public static void ThrowIfInvalidTopic(string text) => ThrowIfInvalid(text, isPattern: false);
 
@@ -22,6 +27,11 @@ internal static class TopicSyntax
     public static string? FindError(string text, bool isPattern, out int position)
     {
         position = text.Length;
+        if (IsPlainTopic(text))
+        {
+            return null;
+        }
+
         if (Encoding.UTF8.GetByteCount(text) > TopicLimits.MaxTopicBytes)
         {
             return $"more than {TopicLimits.MaxTopicBytes} bytes of UTF-8";
@@ -52,6 +62,11 @@ internal static class TopicSyntax
             start = end + 1;
         }
     }
+
+    /// <summary>Recognises most valid topics with a few vector instructions, because each publication is checked.</summary>
+    private static bool IsPlainTopic(ReadOnlySpan<char> text) =>
+        text is [not Separator, .., not Separator] && text.Length <= TopicLimits.MaxTopicBytes
+        && !text.ContainsAnyExcept(Plain) && text.Count(Separator) < TopicLimits.MaxLevels && !text.Contains("..", StringComparison.Ordinal);
 
     private static string? FindLevelError(ReadOnlySpan<char> level, bool isPattern, bool isLast, ref int position)
     {

@@ -37,6 +37,8 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         _emptyRead.SetBuffer([], 0, 0);
         _emptyRead.Completed += (_, _) =>
         {
+            // The handlers and callers that the bytes are for run on this thread, after the next receive has begun.
+            using var postponed = new PostponedWork(runsHere: true);
             EndEmptyRead();
             _reader.Run(this);
         };
@@ -219,6 +221,11 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         var error = SocketError.Success;
         count = _buffer.IsEmpty ? 0 : _socket.Receive(_buffer.Span, SocketFlags.None, out error);
         _mayHaveBytes = count == _buffer.Length;
+        if (count > 0)
+        {
+            PostponedWork.Release(); // the work for earlier bytes must not wait for a stream of further ones
+        }
+
         ThrowIfFailed(error == SocketError.WouldBlock ? SocketError.Success : error);
         return error == SocketError.Success;
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
 
@@ -10,7 +11,7 @@ namespace Gossip.Messaging;
 /// <remarks>
 /// The thread that reads datagrams also answers probes, so it must not run application code: a slow handler would get the node declared dead. That includes
 /// inline handlers (<c>HandleInline</c>), which run on the reading thread only for reliable messages. Messages for inline handlers wait in a bounded queue, and
-/// one pool thread runs the handlers.
+/// one pool thread runs the handlers. A burst that would overflow the handler queue waits there, too, and is unpacked in turns with the handlers.
 /// </remarks>
 internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
     : IThreadPoolWorkItem
@@ -27,29 +28,56 @@ internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, Bac
     private bool _isRunning;
 
     /// <summary>Handles the messages of a datagram that is not a duplicate. Never blocks, and runs no handler on this thread.</summary>
-    public void OnDatagram(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages) => Unpack(origin, header, messages, isQueued: false);
+    public void OnDatagram(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages)
+    {
+        if (Volatile.Read(ref _isRunning) || intake.HasBacklog)
+        {
+            Enqueue(origin, header, messages, count: null);
+        }
+        else
+        {
+            Unpack(origin, header, messages, isQueued: false);
+        }
+    }
 
     void IThreadPoolWorkItem.Execute()
     {
-        while (true)
+        var isEmpty = false;
+        using (new PostponedWork(runsHere: false))
         {
-            (MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length) next;
-            lock (_gate)
+            do
             {
-                if (!_queue.TryDequeue(out next))
-                {
-                    _isRunning = false;
-                    break;
-                }
-
-                _bytes -= next.Length + Overhead;
+                isEmpty = !TryUnpackNext();
             }
-
-            Unpack(next.Origin, next.Header, next.Messages.AsSpan(0, next.Length), isQueued: true);
-            ArrayPool<byte>.Shared.Return(next.Messages);
+            while (!isEmpty && !intake.HasBacklog);
         }
 
-        backgroundWork.End();
+        if (isEmpty)
+        {
+            backgroundWork.End();
+        }
+        else
+        {
+            host.Defer(this);
+        }
+    }
+
+    private bool TryUnpackNext()
+    {
+        (MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length) next;
+        lock (_gate)
+        {
+            if (!_queue.TryDequeue(out next))
+            {
+                return _isRunning = false;
+            }
+
+            _bytes -= next.Length + Overhead;
+        }
+
+        Unpack(next.Origin, next.Header, next.Messages.AsSpan(0, next.Length), isQueued: true);
+        ArrayPool<byte>.Shared.Return(next.Messages);
+        return true;
     }
 
     /// <summary>
@@ -104,13 +132,24 @@ internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, Bac
         }
     }
 
-    private void Enqueue(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, int count)
+    private static int CountMessages(ReadOnlySpan<byte> messages)
+    {
+        var count = 0;
+        for (var reader = new WireReader(messages); reader.Next();)
+        {
+            count += reader.Field == (int)MessageKind.Envelope ? 1 : 0;
+        }
+
+        return count;
+    }
+
+    private void Enqueue(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, int? count)
     {
         lock (_gate)
         {
             if (_bytes + messages.Length + Overhead > MaxBytes)
             {
-                counters.CountDropped(count);
+                counters.CountDropped(count ?? CountMessages(messages));
                 return;
             }
 

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>Queues received messages, and runs their handlers on the thread pool. Both the queue and the concurrency are bounded.</summary>
@@ -14,6 +16,10 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     /// </summary>
     private const int MaxShareFactor = 7;
 
+    private readonly int _maxQueue = options.HandlerQueue;
+    private readonly long _maxBytes = options.HandlerBytes;
+    private readonly int _maxRunning = options.HandlerConcurrency;
+    private readonly int _maxThreads = options.HandlerThreads;
     private readonly Lock _gate = new();
     private readonly Queue<HandlerEntry> _readyHandlers = new(); // handlers with messages that only wait for a slot
     private readonly Queue<InboundMessage> _passed = new(); // messages that have just passed their last gate
@@ -29,6 +35,9 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private bool _closed;
     private TaskCompletionSource? _idle;
 
+    /// <summary>Gives threads to the slots that have got a message.</summary>
+    private readonly WorkChain _chain = new(HandlerSlot.FlushAnswers);
+
     public int Running
     {
         get
@@ -43,7 +52,10 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     /// <summary>The number of waiting messages. It is read without the lock, so it can be slightly outdated.</summary>
     public int Waiting => _places;
 
-    public bool HasWaiting => _waiting > 0;
+    public bool HasWaiting => _waiting > 0 || _chain.HasWaiting;
+
+    /// <summary>Whether half of the queue is in use. Like <see cref="Waiting"/>, it is a hint.</summary>
+    public bool HasBacklog => _places > _maxQueue / 2;
 
     /// <summary>Whether a handler occupies a thread, or is about to start.</summary>
     public bool IsBusy => Volatile.Read(ref _threads) > 0;
@@ -57,7 +69,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     /// <summary>Gets the reason why a message of this size would be refused now, or null when there is room.</summary>
     public string? GetRefusalReason(HandlerEntry handler, int size)
     {
-        var freeBytes = options.HandlerBytes - Volatile.Read(ref _bytes);
+        var freeBytes = _maxBytes - Volatile.Read(ref _bytes);
         return _closed ? Refusal.Stopping
             : size > freeBytes || handler.Bytes / MaxShareFactor > freeBytes ? Refusal.TargetBufferFull
             : HasPlace(handler) || (handler.Waiting == 0 && HasSlot(handler)) || HasPlaceBesideBatches(handler) ? null
@@ -69,14 +81,14 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     {
         lock (_gate)
         {
-            var fits = _bytes + bytes <= options.HandlerBytes;
+            var fits = _bytes + bytes <= _maxBytes;
             _bytes += fits ? bytes : 0;
             return fits;
         }
     }
 
     /// <summary>Accepts a message, unless there is no room for it or its handler is closed. Never blocks.</summary>
-    public bool TryEnqueue(in InboundMessage message)
+    public bool TryEnqueue(InboundMessage message)
     {
         var handler = message.Handler;
         lock (_gate)
@@ -210,7 +222,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             var last = ReleaseQueueSpace(slot);
 
             // A batch of slow messages occupies its slot for a long time, so batches are used only while at least half of the slots are free.
-            if (_readyHandlers.Count == 0 && _running <= options.HandlerConcurrency / 2 && _threads <= options.HandlerThreads / 2
+            if (_readyHandlers.Count == 0 && _running <= _maxRunning / 2 && _threads <= _maxThreads / 2
                 && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate))
             {
                 return true;
@@ -224,10 +236,10 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
                 LeaveGates(last);
             }
 
-            var hasNext = TryTakeReady(out var message);
-            if (hasNext)
+            var next = TakeReady();
+            if (next is not null)
             {
-                slot.Assign(message);
+                slot.Assign(next);
             }
             else
             {
@@ -236,7 +248,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
 
             StartSlots();
             SignalWhenIdle();
-            return hasNext;
+            return next is not null;
         }
     }
 
@@ -245,7 +257,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     /// larger, so that one handler can still queue <see cref="MessagingOptions.HandlerQueue"/> messages.
     /// </summary>
     private bool HasPlace(HandlerEntry handler) =>
-        handler.Waiting / MaxShareFactor < (long)options.HandlerQueue + (options.HandlerQueue / MaxShareFactor) - _places;
+        handler.Waiting / MaxShareFactor < (long)_maxQueue + (_maxQueue / MaxShareFactor) - _places;
 
     /// <summary>
     /// Whether a queue that looks full has room. A batch counts as waiting until its end, but each of its answers lets the sender send another message.
@@ -282,8 +294,8 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     /// </summary>
     private bool HasSlot(HandlerEntry handler)
     {
-        var multiplier = handler.Running == 0 && options.HandlerConcurrency > 1 ? 2L : 1;
-        return _running < options.HandlerConcurrency * multiplier && _threads < options.HandlerThreads * multiplier;
+        var multiplier = handler.Running == 0 && _maxRunning > 1 ? 2L : 1;
+        return _running < _maxRunning * multiplier && _threads < _maxThreads * multiplier;
     }
 
     private bool TryTakePlace(HandlerEntry account, int size)
@@ -309,7 +321,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
-    private void ReleaseBytes(in InboundMessage message)
+    private void ReleaseBytes(InboundMessage message)
     {
         message.Handler.Unfinished--;
         if (message.Shared is not { } shared || --shared.Unfinished == 0)
@@ -323,7 +335,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private InboundMessage ReleaseQueueSpace(HandlerSlot slot)
     {
         Settle(slot, slot.Count);
-        foreach (ref readonly var message in slot.Messages)
+        foreach (var message in slot.Messages)
         {
             ReleaseBytes(message);
         }
@@ -338,7 +350,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         return last;
     }
 
-    private void EnterGates(in InboundMessage message)
+    private void EnterGates(InboundMessage message)
     {
         if (message.Handler.HasGates)
         {
@@ -352,7 +364,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         MarkReady(message);
     }
 
-    private void MarkReady(in InboundMessage message)
+    private void MarkReady(InboundMessage message)
     {
         if (message.Handler.Ready.Count == 0)
         {
@@ -362,7 +374,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         message.Handler.Ready.Enqueue(message);
     }
 
-    private void DecrementWaiting(in InboundMessage message)
+    private void DecrementWaiting(InboundMessage message)
     {
         _waiting--;
         if (message.Shared is not { } shared || --shared.Unstarted == 0)
@@ -372,7 +384,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
-    private void LeaveGates(in InboundMessage message)
+    private void LeaveGates(InboundMessage message)
     {
         message.Handler.LeaveGates(message, _passed);
         while (_passed.TryDequeue(out var next))
@@ -387,35 +399,37 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>Takes a message from the next handler, in round-robin order, that can get a slot. Counts the message as running.</summary>
-    private bool TryTakeReady(out InboundMessage message)
+    private InboundMessage? TakeReady()
     {
         for (var left = _readyHandlers.Count; left > 0; left--)
         {
-            var handler = _readyHandlers.Dequeue();
-            var hasSlot = handler.Ready.Count > 0 && HasSlot(handler); // a closed handler has no messages left
-            message = hasSlot ? handler.Ready.Dequeue() : default;
-            if (handler.Ready.Count > 0)
+            var handler = _readyHandlers.Peek();
+            var message = HasSlot(handler) && handler.Ready.TryDequeue(out var first) ? first : null; // a closed handler has no messages left
+            if (handler.Ready.Count == 0)
             {
-                _readyHandlers.Enqueue(handler);
+                _readyHandlers.Dequeue();
+            }
+            else if (_readyHandlers.Count > 1)
+            {
+                _readyHandlers.Enqueue(_readyHandlers.Dequeue());
             }
 
-            if (hasSlot)
+            if (message is not null)
             {
                 DecrementWaiting(message);
                 _running++;
                 _threads++;
                 handler.Running++;
-                return true;
+                return message;
             }
         }
 
-        message = default;
-        return false;
+        return null;
     }
 
     private void StartSlots()
     {
-        while (TryTakeReady(out var message))
+        while (TakeReady() is { } message)
         {
             if (!_idleSlots.TryPop(out var slot))
             {
@@ -424,7 +438,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             }
 
             slot.Assign(message);
-            slot.Start();
+            _chain.Add(slot);
         }
     }
 }

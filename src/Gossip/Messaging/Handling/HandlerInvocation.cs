@@ -42,9 +42,10 @@ internal sealed class HandlerInvocation(
     {
         try
         {
-            var (context, arrival) = (message.Context, message.Arrival);
+            var context = message.Context;
+            ref readonly var arrival = ref message.Arrival;
             var series = instruments.Find(MessageOperation.Handle, context.Type, context.Topic);
-            var now = series is not null || arrival.Answers is not null ? host.TimeProvider.GetTicks() : 0;
+            var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetTicks();
             if (stopped.IsCancellationRequested || (arrival.Answers is not null && now - arrival.Arrived >= arrival.Timeout.Ticks))
             {
                 Finish(message, Answer.Refused(stopped.IsCancellationRequested ? Refusal.Stopping : Refusal.Expired));
@@ -69,9 +70,7 @@ internal sealed class HandlerInvocation(
     {
         var executionContext = ExecutionContext.Capture();
         counters.CountReceived();
-        var series = instruments.Find(MessageOperation.Handle, envelope.Type, topic: null);
-        var isSampled = series?.CountCall() == true;
-        var measurement = new CallMeasurement(series, isSampled ? host.TimeProvider.GetTicks() : origin.Arrived, envelope.Payload.Length, isSampled);
+        var measurement = instruments.Find(MessageOperation.Handle, envelope.Type, topic: null)?.Begin(envelope.Payload.Length, origin.Arrived) ?? default;
         Exception? error = null;
         try
         {
@@ -98,14 +97,14 @@ internal sealed class HandlerInvocation(
             origin.Answers!.AddHandled(envelope.Address.Sequence);
         }
 
-        if (isSampled || error is not null)
+        if (measurement.IsSampled || error is not null)
         {
             End(measurement, error is null ? SendOutcome.Handled : SendOutcome.Failed);
         }
     }
 
     /// <inheritdoc cref="Finish(NodeInstance, ulong, in Arrival, in Answer)"/>
-    public void Finish(in InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
+    public void Finish(InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
 
     /// <summary>Ends the tracking of a request, and queues the answer if the message needs one.</summary>
     public void Finish(NodeInstance sender, ulong id, in Arrival arrival, in Answer answer)
@@ -170,10 +169,9 @@ internal sealed class HandlerInvocation(
         }
     }
 
-    /// <summary>Calls a handler. Async-local values that it sets do not reach the next handler.</summary>
+    /// <summary>Calls a handler, and reports its exception through the task.</summary>
     private ValueTask<MessagePayload> Invoke(MessageHandler handler, MessageContext context, CancellationToken token)
     {
-        var executionContext = ExecutionContext.Capture();
         try
         {
             // The library's own messages bypass the middleware.
@@ -182,13 +180,6 @@ internal sealed class HandlerInvocation(
         catch (Exception e)
         {
             return ValueTask.FromException<MessagePayload>(e);
-        }
-        finally
-        {
-            if (executionContext is not null)
-            {
-                ExecutionContext.Restore(executionContext);
-            }
         }
     }
 
@@ -208,7 +199,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Finishes a message at once if its handler has already succeeded. Otherwise, finishes it when the handler ends.</summary>
-    private ValueTask Respond(in InboundMessage message, ValueTask<MessagePayload> running, in CallMeasurement measurement, CancellationToken token)
+    private ValueTask Respond(InboundMessage message, ValueTask<MessagePayload> running, in CallMeasurement measurement, CancellationToken token)
     {
         if (!running.IsCompletedSuccessfully)
         {
@@ -216,6 +207,14 @@ internal sealed class HandlerInvocation(
         }
 
         var reply = running.Result;
+        if (message.Context.Verb != MessageVerb.Request && !measurement.IsSampled && !stopped.IsCancellationRequested)
+        {
+            // The most frequent case needs no Answer, which is a large struct.
+            CountHandled(message.Context);
+            message.Answers?.AddHandled(message.Context.Id);
+            return default;
+        }
+
         if (PartSender.IsLarge(reply))
         {
             return new ValueTask(FinishAsync(message, new ValueTask<MessagePayload>(reply), measurement, activity: null, token));
@@ -265,13 +264,17 @@ internal sealed class HandlerInvocation(
         }
     }
 
-    private Answer CreateHandledAnswer(MessageContext context, AnswerPath? answers, in MessagePayload reply)
+    private void CountHandled(MessageContext context)
     {
         if (context.Topic is not null)
         {
             counters.CountDelivered();
         }
+    }
 
+    private Answer CreateHandledAnswer(MessageContext context, AnswerPath? answers, in MessagePayload reply)
+    {
+        CountHandled(context);
         return new(SendOutcome.Handled, Reply: context.Verb != MessageVerb.Request ? default
             : answers is OwnAnswer || !compression.ShouldCompress(reply) ? reply
             : compression.CompressFor(host.View.Find(AnswerTarget(context.Sender, answers).Id), reply));

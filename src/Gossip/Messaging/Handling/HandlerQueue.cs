@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Messaging;
@@ -14,7 +15,7 @@ internal sealed class HandlerQueue(
     INodeContext host, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessagingCounters counters, TimeSpan patience)
 {
     /// <summary>Queues a message. Returns false, without answering, if there is no room or the handler is closed.</summary>
-    public bool TryEnqueue(in InboundMessage message) => dispatcher.TryEnqueue(message);
+    public bool TryEnqueue(InboundMessage message) => dispatcher.TryEnqueue(message);
 
     /// <inheritdoc cref="HandlerDispatcher.TryShare"/>
     public SharedPlace? TryShare(HandlerEntry account, int size, int copies) => dispatcher.TryShare(account, size, copies);
@@ -38,7 +39,7 @@ internal sealed class HandlerQueue(
     /// <summary>Closes a handler, and answers its messages that have not begun.</summary>
     /// <param name="handler">The handler.</param>
     /// <param name="passOn">Gives such a message to another handler, and returns whether one took it.</param>
-    /// <returns>A task that completes when the handler's calls have ended, apart from the call that closes it. It is cancelled if an inline call hangs.</returns>
+    /// <returns>A task that completes when the handler's calls have ended, apart from the caller's. It is cancelled if an inline call hangs.</returns>
     public Task Close(HandlerEntry handler, Func<InboundMessage, bool>? passOn = null)
     {
         var (unstarted, ended) = dispatcher.Close(handler, HandlerSlot.Current);
@@ -64,6 +65,7 @@ internal sealed class HandlerQueue(
     /// <summary>Like <see cref="WaitAsync"/>, but in real time and without a timer, which would need a free thread of the pool.</summary>
     public void Wait(Task ended, string name)
     {
+        PostponedWork.Release(); // an inline handler may be the caller
         _ = ended.IsCompleted || ended.Wait(patience);
         WarnUnlessEnded(ended, name);
     }

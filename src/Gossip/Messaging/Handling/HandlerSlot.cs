@@ -1,11 +1,16 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
 /// A worker that runs handlers on the thread pool, one message at a time. Slots are reused, so a message needs no work item or task of its own.
 /// </summary>
-internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMessage, ValueTask> run) : IThreadPoolWorkItem
+internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMessage, ValueTask> run) : IChainedWork
 {
     private static readonly AsyncLocal<HandlerSlot?> CurrentSlot = new();
+
+    [ThreadStatic]
+    private static AnswerPath? _unflushed; // kept from one slot to the next, so that their answers share a packet
 
     private InboundMessage[] _messages = new InboundMessage[1]; // grows in TryAssignBatch, which only ordered handlers need
     private ExecutionContext? _context; // a context in which Current is this slot; captured once, which saves an allocation per message
@@ -33,7 +38,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     public bool HasLeftGates { get; set; }
 
     /// <summary>Gives the slot one message.</summary>
-    public void Assign(in InboundMessage message)
+    public void Assign(InboundMessage message)
     {
         _messages[0] = message;
         (Count, HasBatch, HasLeftGates) = (1, false, false);
@@ -68,38 +73,40 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// <summary>Removes and returns the messages that have not started.</summary>
     public InboundMessage[] TakeUnstarted() => _messages[Math.Min(Interlocked.Exchange(ref _next, Count), Count)..Count];
 
-    public void Start() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    /// <summary>Sends the answers that the slots on this thread have left.</summary>
+    public static void FlushAnswers()
+    {
+        _unflushed?.Send(mayDefer: false);
+        _unflushed = null;
+    }
 
-    void IThreadPoolWorkItem.Execute()
+    /// <summary>Runs messages until the slot is idle or a handler awaits something.</summary>
+    int IChainedWork.Run()
     {
         if (_context is null)
         {
             CurrentSlot.Value = this;
             _context = ExecutionContext.Capture();
         }
-        else
-        {
-            ExecutionContext.Restore(_context);
-        }
 
-        AnswerPath? unflushed = null;
+        var calls = 0;
         do
         {
             while (TryTake(out var index))
             {
+                calls++;
                 var running = Run(index);
                 if (!running.IsCompletedSuccessfully)
                 {
-                    unflushed?.Send(mayDefer: false);
                     _ = ContinueAsync(running, index);
-                    return;
+                    return calls;
                 }
 
-                SendAnswer(index, ref unflushed);
+                SendAnswer(index, ref _unflushed);
             }
         }
         while (dispatcher.TryAssignNext(this)); // once this returns false, another thread may be using the slot
-        unflushed?.Send(mayDefer: false);
+        return calls;
     }
 
     private async Task ContinueAsync(ValueTask running, int index)
@@ -155,6 +162,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         try
         {
+            ExecutionContext.Restore(_context!); // so that async-local values that a handler sets do not reach the next one
             return run(_messages[index]);
         }
         catch (Exception)

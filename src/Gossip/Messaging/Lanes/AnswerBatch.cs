@@ -19,7 +19,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
     private const int AnswersPerClockRead = 8; // while batching, the host reads its clock only once per this many answers
 
     /// <summary>The longest time for which answers are batched while their thread has more messages to handle.</summary>
-    private static readonly TimeSpan Delay = TimeSpan.FromMicroseconds(100);
+    private static readonly TimeSpan Delay = TimeSpan.FromMicroseconds(250);
 
     private readonly NumberRanges _handled = new(AnswerFields.MaxCount); // messages that were handled, and whose answers are not in a frame yet
     private int _unsent; // the number of answers added since the last packet was sent

@@ -57,6 +57,9 @@ internal sealed class LaneEngine
     /// <inheritdoc cref="OutgoingLane.HasBacklog"/>
     public bool HasBacklog => _out.HasBacklog;
 
+    /// <inheritdoc cref="OutgoingLane.UnsentCalls"/>
+    public int UnsentCalls => _out.UnsentCalls;
+
     private bool IsClosed => _closeReason is not null;
 
     /// <summary>Whether the other node owes an acknowledgement, or room in its window.</summary>

@@ -52,6 +52,9 @@ internal sealed class OutgoingLane(ulong id)
     /// <summary>Whether several full frames are unsent, so that waiting for more messages would not improve batching.</summary>
     public bool HasBacklog => Bytes - _bytesInFlight >= 4 * SharedFrameSize;
 
+    /// <summary>The number of messages and requests that were added since a frame was last taken.</summary>
+    public int UnsentCalls { get; private set; }
+
     /// <summary>Whether a frame can be sent now.</summary>
     public bool HasNext => HasUnsent && (_framesInFlight == 0 || _bytesInFlight < MaxBytesInFlight);
 
@@ -70,6 +73,7 @@ internal sealed class OutgoingLane(ulong id)
         }
 
         Commit(frame, message.Write(frame.Free, created), mode);
+        UnsentCalls++;
         return ++_lastCall;
     }
 
@@ -96,6 +100,7 @@ internal sealed class OutgoingLane(ulong id)
         }
 
         var frame = _frames[_framesInFlight++];
+        UnsentCalls = 0;
         _bytesInFlight += frame.Cost;
         frame.Attempts++;
         frame.Stamp = ++_lastStamp;

@@ -14,13 +14,13 @@ internal abstract class PendingCall
     /// <summary>The number of the call's messages that have no answer yet. Each counts towards <see cref="MessagingOptions.MaxPending"/>.</summary>
     public int Unanswered { get; set; } = 1;
 
-    public TimeSpan Timeout { get; protected set; }
+    public TimeSpan Timeout { get; set; }
 
     /// <summary>The time at which the call times out, on the monotonic clock.</summary>
     public long Deadline { get; set; }
 
     /// <summary>Whether the call fails after a few failed attempts to connect, because its sender can try another target.</summary>
-    public bool FailsFast { get; protected set; }
+    public bool FailsFast { get; set; }
 
     /// <summary>Whether this is one of the library's own requests, which the message metrics do not count.</summary>
     public bool IsLibraryRequest { get; init; }

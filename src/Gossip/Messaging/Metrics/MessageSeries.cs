@@ -31,13 +31,14 @@ internal sealed class MessageSeries(INodeContext host, Histogram<double> duratio
     public long Count => Volatile.Read(ref _count);
 
     /// <summary>Whether the next call goes into the histograms.</summary>
-    public bool IsSampleDue => IsSampled(Count + 1);
+    public bool IsSampleDue => IsInSample(Count + 1);
 
     /// <summary>Counts a call, and returns whether it goes into the histograms.</summary>
-    public bool CountCall() => IsSampled(Interlocked.Increment(ref _count));
+    public bool CountCall() => IsInSample(Interlocked.Increment(ref _count));
 
-    /// <summary>Counts a call that begins at the monotonic time <paramref name="now"/>.</summary>
-    public CallMeasurement Begin(int size, long now) => new(this, now, size, CountCall());
+    /// <summary>Counts a call. Only a sampled call reads the clock. Another one, if it fails, counts from <paramref name="roughStart"/>.</summary>
+    public CallMeasurement Begin(int size, long roughStart) =>
+        CountCall() ? new(this, host.TimeProvider.GetTicks(), size, IsSampled: true) : new(this, roughStart, size, IsSampled: false);
 
     public void Record(long started, int size, string? error)
     {
@@ -57,18 +58,18 @@ internal sealed class MessageSeries(INodeContext host, Histogram<double> duratio
         durations.Record(TimeSpan.FromTicks(now - started).TotalSeconds, all);
     }
 
-    private bool IsSampled(long number) => number <= _sampledUpTo || number % Stride == 0;
+    private bool IsInSample(long number) => number <= _sampledUpTo || number % Stride == 0;
 }
 
 /// <summary>A running call of a <see cref="MessageSeries"/>. The default value measures nothing.</summary>
-internal readonly struct CallMeasurement(MessageSeries? series, long started, int size, bool isSampled)
+internal readonly record struct CallMeasurement(MessageSeries? Series, long Started, int Size, bool IsSampled)
 {
     /// <summary>Ends the call. <paramref name="error"/> is the kind of its failure, or null.</summary>
     public void End(string? error)
     {
-        if (isSampled || error is not null)
+        if (IsSampled || error is not null)
         {
-            series?.Record(started, size, error);
+            Series?.Record(Started, Size, error);
         }
     }
 }

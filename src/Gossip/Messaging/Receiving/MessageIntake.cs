@@ -24,6 +24,9 @@ internal sealed class MessageIntake(
     /// <summary>Refuses new messages from now on. Answers to this node's own messages are still accepted.</summary>
     public void BeginStop() => _stopping = true;
 
+    /// <summary>Whether the handler queue is so full that a burst would overflow it.</summary>
+    public bool HasBacklog => dispatcher.HasBacklog;
+
     /// <summary>Whether new messages are refused, because the node stops.</summary>
     public bool IsStopping => _stopping;
 

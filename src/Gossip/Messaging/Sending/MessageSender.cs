@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -187,7 +188,8 @@ internal sealed class MessageSender(
     {
         var isLibraryRequest = type is < MessageTypeNumber.FirstLibrary and not MessageTypeNumber.Publication;
         return lanes.Find(recipient) is { } peer
-            ? peer.RequestAsync(message, new LaneRequest(timeout, failsFast) { IsLibraryRequest = isLibraryRequest }, cancellationToken)
+            ? peer.RequestAsync(
+                message, new LaneRequest(peer) { Timeout = timeout, FailsFast = failsFast, IsLibraryRequest = isLibraryRequest }, cancellationToken)
             : fallback.RequestAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, timeout, isLibraryRequest, cancellationToken);
     }
 
@@ -224,6 +226,7 @@ internal sealed class MessageSender(
             : fallback.SendAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private static async ValueTask<SendResult> CombineAsync(ValueTask<SendResult>[] sends)
     {
         var results = new TargetResult[sends.Length];

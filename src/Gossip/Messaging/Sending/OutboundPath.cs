@@ -24,8 +24,20 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
             return RunUnmeasuredAsync(call, cancellationToken);
         }
 
-        var measurement = series.Begin(call.Payload.Size, _time.GetTicks());
-        return MeasureAsync(RunUnmeasuredAsync(call, cancellationToken), measurement);
+        var measurement = series.Begin(call.Payload.Size, roughStart: 0);
+        var running = RunUnmeasuredAsync(call, cancellationToken);
+        if (running.IsCompletedSuccessfully && !measurement.IsSampled)
+        {
+            var result = running.Result;
+            if (FindFailure(result) is null)
+            {
+                return new(result);
+            }
+
+            running = new(result);
+        }
+
+        return MeasureAsync(running, measurement.IsSampled ? measurement : measurement with { Started = _time.GetTicks() });
     }
 
     /// <summary>Sends the call. It may throw.</summary>

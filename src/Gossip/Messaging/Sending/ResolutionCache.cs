@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip.Messaging;
 
-/// <summary>Keeps what tags, topics or targets resolve to, for as long as the state lasts that they were resolved in. Thread-safe; reads take no lock.</summary>
+/// <summary>Keeps what tags, topics or targets resolve to, until the state changes that they were resolved in. Thread-safe; reads take no lock.</summary>
 /// <param name="comparer">Compares the keys, or null.</param>
 internal sealed class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? comparer = null)
     where TKey : notnull

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -6,10 +7,13 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Drives the <see cref="LaneEngine"/> for one generation of another node. Gives it a lock, the time, a timer, a thread and a connection. Thread-safe.
 /// </summary>
-internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
+internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
 {
     /// <summary>The largest number of frames that share a system call.</summary>
     private const int MaxFramesPerWrite = 16;
+
+    /// <summary>The number of messages at which a burst is sent in part, so that the other node can begin. Smaller batches cost more than they gain.</summary>
+    private const int CallsPerBatch = 128;
 
     /// <summary>The time for which the wall clock is derived from the monotonic clock, so that a message needs only one clock reading.</summary>
     private static readonly TimeSpan WallClockInterval = TimeSpan.FromMilliseconds(1);
@@ -41,6 +45,8 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
 
     public NodeInstance Instance { get; }
 
+    public WorkChain Callers => _table.Callers;
+
     /// <summary>Sends the best-effort messages to the other node. They do not use the lanes.</summary>
     public DatagramOutbox Datagrams { get; }
 
@@ -57,10 +63,17 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
         in LaneMessage message, TimeSpan timeout, QueueFullMode whenFull, bool failsFast, CancellationToken cancellationToken)
     {
         LaneSend send;
+        bool isBatchFull;
         using (BeginTurn())
         {
             send = _sends.Rent(isReusable: !cancellationToken.CanBeCanceled).Initialize(timeout, failsFast);
             _lane.Begin(send, message, whenFull, ReadTime());
+            isBatchFull = _lane.UnsentCalls >= CallsPerBatch;
+        }
+
+        if (isBatchFull && TryTakeDeferred())
+        {
+            Transmit(LaneUrgency.Inline);
         }
 
         return send.WaitAsync(cancellationToken);
@@ -73,7 +86,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
             _lane.Begin(request, message, QueueFullMode.Fail, ReadTime());
         }
 
-        return request.WaitAsync(this, cancellationToken);
+        return request.WaitAsync(cancellationToken);
     }
 
     /// <inheritdoc cref="LaneEngine.TryPost"/>
@@ -224,6 +237,12 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
         }
     }
 
+    int IChainedWork.Run()
+    {
+        ((IThreadPoolWorkItem)this).Execute();
+        return 0;
+    }
+
     private void OnTimer()
     {
         using var turn = BeginTurn();
@@ -242,9 +261,18 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem
             hasMore = TransmitOnce();
         }
 
-        if (hasMore)
+        if (!hasMore)
         {
-            Volatile.Write(ref _isDeferred, true);
+            return;
+        }
+
+        Volatile.Write(ref _isDeferred, true);
+        if (Callers.IsInBurst)
+        {
+            Callers.Add(this); // behind the other callers of the burst, whose next messages then share the frame
+        }
+        else
+        {
             _table.Host.Defer(this);
         }
     }

@@ -1,35 +1,28 @@
 using System.Threading.Tasks.Sources;
+using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
 /// <summary>A request that waits for its reply, and the source of the task that its sender awaits.</summary>
-internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IThreadPoolWorkItem
+internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IChainedWork
 {
     private ManualResetValueTaskSourceCore<bool> _completion;
     private CancellationTokenRegistration _cancellation;
-    private LanePeer? _peer;
     private Answer _answer;
-
-    public LaneRequest(TimeSpan timeout, bool failsFast = false) => (Timeout, FailsFast) = (timeout, failsFast);
 
     public override MessageMode Mode => MessageMode.Request;
 
-    /// <summary>Creates the task that the caller awaits. Call it once, after the request was sent to <paramref name="peer"/>.</summary>
-    public ValueTask<(NodeInstance Target, Answer Answer)> WaitAsync(LanePeer peer, CancellationToken cancellationToken)
+    /// <summary>Creates the task that the caller awaits. Call it once, after the request was sent.</summary>
+    public ValueTask<(NodeInstance Target, Answer Answer)> WaitAsync(CancellationToken cancellationToken)
     {
-        _peer = peer;
         _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((LaneRequest)state!).Cancel(token), this);
         return new(this, _completion.Version);
     }
 
-    /// <remarks>
-    /// Callers resume through the thread pool's global queue, in the order of their replies. Completing a task here would use the local queue of the thread
-    /// that reads from the network. That queue runs the newest item first, so some callers would wait much longer than others.
-    /// </remarks>
     public override void End(in Answer answer)
     {
         _answer = answer;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        peer.Callers.Add(this);
     }
 
     public (NodeInstance Target, Answer Answer) GetResult(short token)
@@ -38,7 +31,7 @@ internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance 
         _cancellation.Unregister();
         return CancelledBy.IsCancellationRequested
             ? throw new TaskCanceledException("The request was cancelled.", innerException: null, CancelledBy)
-            : (_peer!.Instance, _answer);
+            : (peer.Instance, _answer);
     }
 
     public ValueTaskSourceStatus GetStatus(short token) =>
@@ -49,7 +42,11 @@ internal sealed class LaneRequest : PendingCall, IValueTaskSource<(NodeInstance 
     public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
-    void IThreadPoolWorkItem.Execute() => _completion.SetResult(true);
+    int IChainedWork.Run()
+    {
+        _completion.SetResult(true);
+        return 1;
+    }
 
-    private void Cancel(CancellationToken token) => _peer!.Cancel(this, token);
+    private void Cancel(CancellationToken token) => peer.Cancel(this, token);
 }

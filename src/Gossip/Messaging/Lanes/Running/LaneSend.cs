@@ -1,13 +1,16 @@
 using System.Threading.Tasks.Sources;
+using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
 /// <summary>A reliable message, and the source of the task that its sender awaits.</summary>
 /// <param name="pool">The pool of the target.</param>
 /// <param name="isReusable">Whether the object returns to the pool after the caller has read the result.</param>
-internal sealed class LaneSend(LaneSendPool pool, bool isReusable) : PendingCall, IValueTaskSource<SendResult>
+internal sealed class LaneSend(LaneSendPool pool, bool isReusable) : PendingCall, IValueTaskSource<SendResult>, IChainedWork
 {
-    private ManualResetValueTaskSourceCore<SendResult> _result = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<SendResult> _result;
+    private SendResult? _outcome;
+    private bool _isAwaited;
     private CancellationTokenRegistration _cancellation;
 
     public override MessageMode Mode => MessageMode.Reliable;
@@ -17,7 +20,7 @@ internal sealed class LaneSend(LaneSendPool pool, bool isReusable) : PendingCall
 
     public LaneSend Initialize(TimeSpan timeout, bool failsFast)
     {
-        (Timeout, FailsFast, Number, Unanswered) = (timeout, failsFast, 0, 1);
+        (Timeout, FailsFast, Number, Unanswered, _isAwaited) = (timeout, failsFast, 0, 1, false);
         return this;
     }
 
@@ -37,20 +40,24 @@ internal sealed class LaneSend(LaneSendPool pool, bool isReusable) : PendingCall
         return new ValueTask<SendResult>(this, _result.Version);
     }
 
+    /// <remarks>A task that nobody awaits yet completes at once, so that it needs no thread.</remarks>
     public override void End(in Answer answer)
     {
-        if (CancelledBy.IsCancellationRequested)
+        _outcome = answer.Outcome == SendOutcome.Handled ? pool.HandledResult : answer.ToResult(pool.Peer.Instance);
+        if (Volatile.Read(ref _isAwaited))
         {
-            _result.SetException(new OperationCanceledException(CancelledBy));
-            return;
+            pool.Peer.Callers.Add(this);
         }
+        else
+        {
+            Complete(isInline: false);
+        }
+    }
 
-        _result.SetResult(answer.Outcome == SendOutcome.Handled ? pool.HandledResult : answer.ToResult(pool.Peer.Instance));
-        if (!isReusable) // a reusable object may already belong to another message
-        {
-            Interlocked.MemoryBarrier();
-            _cancellation.Unregister(); // does not wait for a running callback, unlike Dispose
-        }
+    int IChainedWork.Run()
+    {
+        Complete(isInline: true);
+        return 1;
     }
 
     SendResult IValueTaskSource<SendResult>.GetResult(short token)
@@ -67,8 +74,28 @@ internal sealed class LaneSend(LaneSendPool pool, bool isReusable) : PendingCall
 
     ValueTaskSourceStatus IValueTaskSource<SendResult>.GetStatus(short token) => _result.GetStatus(token);
 
-    void IValueTaskSource<SendResult>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource<SendResult>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+    {
+        Volatile.Write(ref _isAwaited, true);
         _result.OnCompleted(continuation, state, token, flags);
+    }
+
+    private void Complete(bool isInline)
+    {
+        _result.RunContinuationsAsynchronously = !isInline;
+        if (CancelledBy.IsCancellationRequested)
+        {
+            _result.SetException(new OperationCanceledException(CancelledBy));
+            return;
+        }
+
+        _result.SetResult(_outcome!);
+        if (!isReusable) // a reusable object may already belong to another message
+        {
+            Interlocked.MemoryBarrier();
+            _cancellation.Unregister(); // does not wait for a running callback, unlike Dispose
+        }
+    }
 
     private void Cancel(CancellationToken token) => pool.Peer.Cancel(this, token);
 }

@@ -31,6 +31,9 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
 
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
+    /// <summary>Resumes the callers whose calls have ended.</summary>
+    public WorkChain Callers { get; } = new();
+
     public long Now => host.TimeProvider.GetTicks();
 
     /// <summary>The number of calls that wait for their outcome.</summary>

@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+
+namespace Gossip.Primitives;
+
+/// <summary>Work for a <see cref="WorkChain"/>.</summary>
+internal interface IChainedWork
+{
+    /// <summary>Does the work without throwing. Returns the number of calls of the application's code that it made.</summary>
+    int Run();
+}
+
+/// <summary>
+/// Runs the application's code on the thread pool, in the order in which it was added. Work that may block gets a thread each, as from the pool itself. But
+/// while calls take only microseconds, one thread makes them all: a second one would cost more than it does, to wake and to share locks with. Thread-safe.
+/// </summary>
+/// <remarks>The subject is threads, so this uses real time, also in a node with a virtual clock.</remarks>
+internal sealed class WorkChain : IThreadPoolWorkItem
+{
+    /// <summary>The number of calls in a row from which a thread judges whether calls are quick.</summary>
+    private const int BurstCalls = 16;
+
+    /// <summary>The number of slow bursts in a row after which calls no longer count as quick.</summary>
+    private const int SlowBurstsToDistrust = 8;
+
+    /// <summary>The average time of a call below which calls count as quick.</summary>
+    private static readonly TimeSpan QuickCall = TimeSpan.FromMicroseconds(5);
+
+    /// <summary>The time after which work gets another thread, if a call blocks although calls were quick. Timers on Windows take up to 16 ms.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(1);
+
+    private readonly ConcurrentQueue<IChainedWork> _queue = new();
+    private readonly Action? _afterBurst;
+    private readonly ITimer _watchdog;
+    private int _runner; // the thread that began last, while it runs; earlier ones may be blocked
+    private bool _isThreadRequested;
+    private bool _isWatched;
+    private volatile int _trust; // above zero while calls are quick
+    private bool _hasMoved; // work was taken since the watchdog was set
+
+    /// <param name="afterBurst">Runs on each thread that has run out of work.</param>
+    public WorkChain(Action? afterBurst = null)
+    {
+        _afterBurst = afterBurst;
+        using var flow = ExecutionContext.IsFlowSuppressed() ? default : ExecutionContext.SuppressFlow();
+        _watchdog = TimeProvider.System.CreateTimer(_ => OnWatchdog(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    public bool HasWaiting => !_queue.IsEmpty;
+
+    /// <summary>Whether the calling thread is making quick calls, so that it reaches work that is added now sooner than another thread would.</summary>
+    public bool IsInBurst => _trust > 0 && _runner == Environment.CurrentManagedThreadId;
+
+    private bool HasQuickRunner => _trust > 0 && Volatile.Read(ref _runner) != 0;
+
+    public void Add(IChainedWork work)
+    {
+        _queue.Enqueue(work);
+        if (!PostponedWork.TryAdd(this))
+        {
+            ProvideThread();
+        }
+    }
+
+    /// <summary>Runs the waiting work on the calling thread, unless another thread is about to reach it.</summary>
+    public void RunHere()
+    {
+        if (HasQuickRunner || !Thread.CurrentThread.IsThreadPoolThread)
+        {
+            ProvideThread();
+        }
+        else
+        {
+            Run();
+        }
+    }
+
+    /// <summary>Makes sure that the waiting work gets a thread.</summary>
+    public void ProvideThread()
+    {
+        if (!HasQuickRunner)
+        {
+            RequestThread();
+        }
+        else if (!Volatile.Read(ref _isWatched) && HasWaiting && !Interlocked.Exchange(ref _isWatched, true))
+        {
+            _hasMoved = false;
+            _watchdog.Change(Patience, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        Interlocked.Exchange(ref _isThreadRequested, false);
+        Run();
+    }
+
+    private void Run()
+    {
+        var (thread, started, calls) = (Environment.CurrentManagedThreadId, TimeProvider.System.GetTicks(), 0L);
+        var (context, synchronization) = (ExecutionContext.Capture()!, SynchronizationContext.Current);
+        _runner = thread;
+        while (_queue.TryDequeue(out var work))
+        {
+            _hasMoved = true;
+            ProvideThread();
+            calls += work.Run();
+
+            // The pool resets these between its work items.
+            ExecutionContext.Restore(context);
+            SynchronizationContext.SetSynchronizationContext(synchronization);
+        }
+
+        // One slow burst may only mean that the thread has lost its core for a moment.
+        var isSlow = TimeProvider.System.Since(started) >= QuickCall * Math.Max(calls, BurstCalls);
+        _trust = isSlow ? Math.Max(0, _trust - 1) : calls >= BurstCalls ? SlowBurstsToDistrust : _trust;
+        Interlocked.CompareExchange(ref _runner, 0, thread);
+        ProvideThread(); // for work that was added while this thread still counted as running
+        _afterBurst?.Invoke();
+    }
+
+    private void RequestThread()
+    {
+        if (!Volatile.Read(ref _isThreadRequested) && HasWaiting && !Interlocked.Exchange(ref _isThreadRequested, true))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+    }
+
+    private void OnWatchdog()
+    {
+        var isStuck = !_hasMoved && HasWaiting;
+        Interlocked.Exchange(ref _isWatched, false);
+        if (isStuck)
+        {
+            _trust = 0;
+        }
+
+        RequestThread();
+    }
+}
