@@ -44,6 +44,35 @@ public sealed class DatagramInboxTests
     }
 
     [Fact]
+    public async Task Burst_above_the_handler_queue_waits_for_its_turn()
+    {
+        const int Messages = 3000;
+        var cluster = new TestCluster { HoldsTime = true };
+        var (a, b, handled, release) = (cluster.Add([]), cluster.Add([]), 0, new TaskCompletionSource());
+        using var handler = b.Messages.Handle(Queued, async (_, _) =>
+        {
+            await release.Task;
+            Interlocked.Increment(ref handled);
+        });
+        b.Gathers = true;
+        for (var i = 0; i < Messages; i++)
+        {
+            await a.Messages.SendAsync(Target.Node(b.Id), Queued, MessagePayload.Empty, BestEffort, Token);
+            Assert.True(cluster.Network.Step());
+        }
+
+        release.SetResult();
+        do
+        {
+            await Awaiting.UntilAsync(() => b.Messages.Service.WaitingMessages == 0);
+        }
+        while (b.DoDeferred());
+
+        Assert.Equal(0, b.Messages.Service.Counters.Dropped);
+        await Awaiting.UntilAsync(() => Volatile.Read(ref handled) == Messages);
+    }
+
+    [Fact]
     public async Task Full_queue_drops_messages_and_counts_each()
     {
         const int Messages = 3000;
