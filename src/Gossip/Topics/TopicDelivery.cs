@@ -18,7 +18,6 @@ internal sealed class TopicDelivery
     private readonly LocalSubscriptions _local;
     private readonly Func<NodeInstance, bool> _isAcceptedSender;
     private readonly ResolutionCache<string, Matches> _matches = new(StringComparer.Ordinal);
-    private readonly HandlerEntry _entry;
     private string? _lastTopic; // most publications repeat it
     private long _lastOwnId;
     private uint _turn;
@@ -28,8 +27,8 @@ internal sealed class TopicDelivery
         (_host, _messages, _queue, _local, _isAcceptedSender) = (host, messages, messages.Queue, local, isAcceptedSender);
 
         // The ordering makes publications in the format of version 0.1 wait for earlier ones, before they are routed.
-        _entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnMessage };
-        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, _entry);
+        var entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnMessage };
+        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, entry);
     }
 
     /// <summary>Delivers a publication of this node. With best-effort delivery, the task completes as soon as the publication is queued.</summary>
@@ -37,6 +36,7 @@ internal sealed class TopicDelivery
     {
         var (time, answer) = (_host.TimeProvider, options.Delivery == Delivery.Reliable ? new OwnAnswer() : null);
         var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetTicks(), answer);
+        publication = publication with { Payload = publication.Payload.Copy() }; // a context stays valid after the publisher has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
         if (Deliver(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), publication) is { } refusal)
         {
@@ -149,9 +149,11 @@ internal sealed class TopicDelivery
             consumers[ungrouped.Length + i] = chosen;
         }
 
-        if (_queue.TryShare(_entry, context.Size, consumers.Length) is not { } place)
+        // The place stays taken until the slowest subscription begins, so it counts against that one's share of the queue.
+        var slowest = consumers.MaxBy(static consumer => consumer.Unfinished)!;
+        if (_queue.TryShare(slowest, context.Size, consumers.Length) is not { } place)
         {
-            return _queue.GetRefusal(_entry, context);
+            return _queue.GetRefusal(slowest, context);
         }
 
         if (arrival.Answers is { } answers)

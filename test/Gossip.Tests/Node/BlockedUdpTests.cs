@@ -48,12 +48,15 @@ public sealed class BlockedUdpTests
     {
         await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], null, null, Token);
         var (a, b) = (cluster["a"], cluster["b"]);
-        cluster.Loss = 1;
-        await a.Runtime.Pump.CallAsync((engine, _) => engine.Table.All.Single(member => member.Id == b.Id).Path.LastAnswer = long.MinValue, Token);
+        var before = await a.Runtime.Pump.CallAsync((engine, _) => engine.Table.All.Single(member => member.Id == b.Id).Path.CheckStarted, Token);
 
-        // The clock stands still, so no probe can start the check.
-        await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromText("lost"), BestEffort, Token);
-        await Awaiting.UntilAsync(() => a.Runtime.Pump.CallAsync(static (engine, _) => engine.Table.All.Any(static member => member.Path.Steps > 0), Token));
+        // No datagram is lost, so no probe starts a check. But the answer to a probe makes the check needless, so that answer is forgotten each time.
+        await Awaiting.UntilAsync(async () =>
+        {
+            await a.Runtime.Pump.CallAsync((engine, _) => engine.Table.All.Single(member => member.Id == b.Id).Path.LastAnswer = long.MinValue, Token);
+            await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromText("used"), BestEffort, Token);
+            return await a.Runtime.Pump.CallAsync((engine, _) => engine.Table.All.Single(member => member.Id == b.Id).Path.CheckStarted != before, Token);
+        });
     }
 
     [Fact]

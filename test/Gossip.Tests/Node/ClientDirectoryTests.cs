@@ -99,7 +99,8 @@ public sealed class ClientDirectoryTests
         Assert.True(links.Add(new ClosedConnection(), client.Instance));
         links.Remove(new ClosedConnection());
 
-        var result = await cluster.RunAsync(cluster["a"].Messages.SendAsync(Target.Clients, MessageTypeNumber.FirstUser, MessagePayload.Empty, Token).AsTask(), Token);
+        var patient = new SendOptions { Timeout = TimeSpan.FromMinutes(5) };
+        var result = await cluster.RunAsync(cluster["a"].Messages.SendAsync(Target.Clients, MessageTypeNumber.FirstUser, MessagePayload.Empty, patient, Token).AsTask(), Token);
         Assert.Equal(SendOutcome.NoHandler, Assert.Single(result.Targets).Outcome);
     }
 

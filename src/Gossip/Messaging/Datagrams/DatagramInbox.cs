@@ -1,5 +1,3 @@
-using System.Buffers;
-using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
 
@@ -11,28 +9,28 @@ namespace Gossip.Messaging;
 /// <remarks>
 /// The thread that reads datagrams also answers probes, so it must not run application code: a slow handler would get the node declared dead. That includes
 /// inline handlers (<c>HandleInline</c>), which run on the reading thread only for reliable messages. Messages for inline handlers wait in a bounded queue, and
-/// one pool thread runs the handlers. A burst that would overflow the handler queue waits there, too, and is unpacked in turns with the handlers.
+/// one pool thread runs the handlers. A burst that would overflow the handler queue waits in another one, and is unpacked in turns with the handlers.
 /// </remarks>
-internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
-    : IThreadPoolWorkItem
+internal sealed class DatagramInbox
 {
-    /// <summary>The size limit of the queue in bytes. It is about the size of the socket's receive buffer. Messages that do not fit are dropped.</summary>
-    private const int MaxBytes = 2 << 20;
+    private readonly MessageIntake _intake;
+    private readonly DatagramQueue _inline;
+    private readonly DatagramQueue _burst;
 
-    /// <summary>The bytes added to the size of each queue entry, so that <see cref="MaxBytes"/> also limits the number of tiny entries.</summary>
-    private const int Overhead = 128;
-
-    private readonly Lock _gate = new();
-    private readonly Queue<(MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length)> _queue = new();
-    private int _bytes;
-    private bool _isRunning;
+    public DatagramInbox(INodeContext host, MessageIntake intake, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
+    {
+        _intake = intake;
+        _inline = new(host, backgroundWork, counters, (in origin, in header, messages) => Unpack(origin, header, messages, isQueued: true));
+        _burst = new(
+            host, backgroundWork, counters, (in origin, in header, messages) => Unpack(origin, header, messages, isQueued: false), () => intake.HasBacklog);
+    }
 
     /// <summary>Handles the messages of a datagram that is not a duplicate. Never blocks, and runs no handler on this thread.</summary>
     public void OnDatagram(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages)
     {
-        if (Volatile.Read(ref _isRunning) || intake.HasBacklog)
+        if ((_burst.IsRunning || _intake.HasBacklog) && !_intake.IsStopping)
         {
-            Enqueue(origin, header, messages, count: null);
+            _burst.Enqueue(origin, header, messages);
         }
         else
         {
@@ -40,49 +38,9 @@ internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, Bac
         }
     }
 
-    void IThreadPoolWorkItem.Execute()
-    {
-        var isEmpty = false;
-        using (new PostponedWork(runsHere: false))
-        {
-            do
-            {
-                isEmpty = !TryUnpackNext();
-            }
-            while (!isEmpty && !intake.HasBacklog);
-        }
-
-        if (isEmpty)
-        {
-            backgroundWork.End();
-        }
-        else
-        {
-            host.Defer(this);
-        }
-    }
-
-    private bool TryUnpackNext()
-    {
-        (MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length) next;
-        lock (_gate)
-        {
-            if (!_queue.TryDequeue(out next))
-            {
-                return _isRunning = false;
-            }
-
-            _bytes -= next.Length + Overhead;
-        }
-
-        Unpack(next.Origin, next.Header, next.Messages.AsSpan(0, next.Length), isQueued: true);
-        ArrayPool<byte>.Shared.Return(next.Messages);
-        return true;
-    }
-
     /// <summary>
-    /// Passes messages to their handlers. On the reading thread, messages for inline handlers are queued instead, and consecutive messages share one entry.
-    /// <paramref name="isQueued"/> is true for messages that come from the queue.
+    /// Passes messages to their handlers. Messages for inline handlers are queued instead, and consecutive messages share one entry.
+    /// <paramref name="isQueued"/> is true for messages that come from that queue.
     /// </summary>
     private void Unpack(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, bool isQueued)
     {
@@ -104,7 +62,7 @@ internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, Bac
 
             var isValid = Envelope.TryReadShort(reader.Bytes, MessageMode.BestEffort, number++, header.Created, out var envelope)
                 && envelope.Mode == MessageMode.BestEffort;
-            if (isValid && !isQueued && !intake.IsStopping && intake.FindInline(envelope) is not null)
+            if (isValid && !isQueued && !_intake.IsStopping && _intake.FindInline(envelope) is not null)
             {
                 run = (run.Count == 0 ? start : run.Start, reader.Position, run.Count + 1, envelope.Type);
                 continue;
@@ -112,60 +70,23 @@ internal sealed class DatagramInbox(INodeContext host, MessageIntake intake, Bac
 
             if (run.Count > 0)
             {
-                Enqueue(origin, header with { FirstMessage = number - 1 - (ulong)run.Count }, messages[run.Start..run.End], run.Count);
+                _inline.Enqueue(origin, header with { FirstMessage = number - 1 - (ulong)run.Count }, messages[run.Start..run.End]);
                 run = default;
             }
 
             if (!isValid)
             {
-                intake.OnMalformed(MessageKind.Envelope, origin.Sender);
+                _intake.OnMalformed(MessageKind.Envelope, origin.Sender);
             }
-            else if (!isQueued || !intake.TryRunInline(origin, envelope))
+            else if (!isQueued || !_intake.TryRunInline(origin, envelope))
             {
-                _ = intake.TryAccept(origin, envelope);
+                _ = _intake.TryAccept(origin, envelope);
             }
         }
 
         if (run.Count > 0)
         {
-            Enqueue(origin, header with { FirstMessage = number - (ulong)run.Count }, messages[run.Start..run.End], run.Count);
+            _inline.Enqueue(origin, header with { FirstMessage = number - (ulong)run.Count }, messages[run.Start..run.End]);
         }
-    }
-
-    private static int CountMessages(ReadOnlySpan<byte> messages)
-    {
-        var count = 0;
-        for (var reader = new WireReader(messages); reader.Next();)
-        {
-            count += reader.Field == (int)MessageKind.Envelope ? 1 : 0;
-        }
-
-        return count;
-    }
-
-    private void Enqueue(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, int? count)
-    {
-        lock (_gate)
-        {
-            if (_bytes + messages.Length + Overhead > MaxBytes)
-            {
-                counters.CountDropped(count ?? CountMessages(messages));
-                return;
-            }
-
-            var copy = ArrayPool<byte>.Shared.Rent(messages.Length);
-            messages.CopyTo(copy);
-            _queue.Enqueue((origin, header, copy, messages.Length));
-            _bytes += messages.Length + Overhead;
-            if (_isRunning)
-            {
-                return;
-            }
-
-            _isRunning = true;
-        }
-
-        backgroundWork.Begin();
-        host.Defer(this);
     }
 }

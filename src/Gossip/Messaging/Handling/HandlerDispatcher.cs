@@ -88,7 +88,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>Accepts a message, unless there is no room for it or its handler is closed. Never blocks.</summary>
-    public bool TryEnqueue(InboundMessage message)
+    public bool TryEnqueue(in InboundMessage message)
     {
         var handler = message.Handler;
         lock (_gate)
@@ -236,8 +236,8 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
                 LeaveGates(last);
             }
 
-            var next = TakeReady();
-            if (next is not null)
+            var hasNext = TryTakeReady(out var next);
+            if (hasNext)
             {
                 slot.Assign(next);
             }
@@ -248,7 +248,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
 
             StartSlots();
             SignalWhenIdle();
-            return next is not null;
+            return hasNext;
         }
     }
 
@@ -321,7 +321,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
-    private void ReleaseBytes(InboundMessage message)
+    private void ReleaseBytes(in InboundMessage message)
     {
         message.Handler.Unfinished--;
         if (message.Shared is not { } shared || --shared.Unfinished == 0)
@@ -335,7 +335,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private InboundMessage ReleaseQueueSpace(HandlerSlot slot)
     {
         Settle(slot, slot.Count);
-        foreach (var message in slot.Messages)
+        foreach (ref readonly var message in slot.Messages)
         {
             ReleaseBytes(message);
         }
@@ -350,7 +350,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         return last;
     }
 
-    private void EnterGates(InboundMessage message)
+    private void EnterGates(in InboundMessage message)
     {
         if (message.Handler.HasGates)
         {
@@ -364,7 +364,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         MarkReady(message);
     }
 
-    private void MarkReady(InboundMessage message)
+    private void MarkReady(in InboundMessage message)
     {
         if (message.Handler.Ready.Count == 0)
         {
@@ -374,7 +374,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         message.Handler.Ready.Enqueue(message);
     }
 
-    private void DecrementWaiting(InboundMessage message)
+    private void DecrementWaiting(in InboundMessage message)
     {
         _waiting--;
         if (message.Shared is not { } shared || --shared.Unstarted == 0)
@@ -384,7 +384,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
-    private void LeaveGates(InboundMessage message)
+    private void LeaveGates(in InboundMessage message)
     {
         message.Handler.LeaveGates(message, _passed);
         while (_passed.TryDequeue(out var next))
@@ -399,12 +399,13 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>Takes a message from the next handler, in round-robin order, that can get a slot. Counts the message as running.</summary>
-    private InboundMessage? TakeReady()
+    private bool TryTakeReady(out InboundMessage message)
     {
+        message = default;
         for (var left = _readyHandlers.Count; left > 0; left--)
         {
             var handler = _readyHandlers.Peek();
-            var message = HasSlot(handler) && handler.Ready.TryDequeue(out var first) ? first : null; // a closed handler has no messages left
+            var isTaken = HasSlot(handler) && handler.Ready.TryDequeue(out message); // a closed handler has no messages left
             if (handler.Ready.Count == 0)
             {
                 _readyHandlers.Dequeue();
@@ -414,22 +415,22 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
                 _readyHandlers.Enqueue(_readyHandlers.Dequeue());
             }
 
-            if (message is not null)
+            if (isTaken)
             {
                 DecrementWaiting(message);
                 _running++;
                 _threads++;
                 handler.Running++;
-                return message;
+                return true;
             }
         }
 
-        return null;
+        return false;
     }
 
     private void StartSlots()
     {
-        while (TakeReady() is { } message)
+        while (TryTakeReady(out var message))
         {
             if (!_idleSlots.TryPop(out var slot))
             {

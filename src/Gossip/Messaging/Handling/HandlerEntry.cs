@@ -72,7 +72,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>
     /// Passes a message through the gate of its ordering key, and then through the handler's own gate. Returns false when it must wait at a gate.
     /// </summary>
-    public bool TryEnterGates(InboundMessage message)
+    public bool TryEnterGates(in InboundMessage message)
     {
         if (message.Key is { } key)
         {
@@ -94,7 +94,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// Releases the gates of a handled message, so that waiting messages can proceed. Messages that thereby pass their last gate are added to
     /// <paramref name="passed"/>.
     /// </summary>
-    public void LeaveGates(InboundMessage message, Queue<InboundMessage> passed)
+    public void LeaveGates(in InboundMessage message, Queue<InboundMessage> passed)
     {
         if (_concurrencyGate is not null && _concurrencyGate.Leave(out var next))
         {
@@ -123,7 +123,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// Gets the gate of a message's ordering key, if that is the only gate to pass. Returns null if the message has no key, or the handler has its own
     /// concurrency limit.
     /// </summary>
-    public HandlerGate? GetSoleGate(InboundMessage message) =>
+    public HandlerGate? GetSoleGate(in InboundMessage message) =>
         _concurrencyGate is null && !OrdersOnlyStart && message.Key is { } key ? _gatesByKey.GetValueOrDefault(key) : null;
 
     /// <summary>Removes and returns the messages that wait for a slot.</summary>

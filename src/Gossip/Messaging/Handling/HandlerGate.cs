@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -23,7 +21,7 @@ internal sealed class HandlerGate(int limit)
     public bool IsIdle => _inside == 0;
 
     /// <summary>Lets a message pass. Returns false when it must wait.</summary>
-    public bool TryEnter(InboundMessage message)
+    public bool TryEnter(in InboundMessage message)
     {
         if (_inside < limit)
         {
@@ -36,7 +34,7 @@ internal sealed class HandlerGate(int limit)
     }
 
     /// <summary>Lets a handled message leave the gate. Returns true if that lets a waiting message, <paramref name="next"/>, enter.</summary>
-    public bool Leave([NotNullWhen(true)] out InboundMessage? next)
+    public bool Leave(out InboundMessage next)
     {
         if (_waiting.TryDequeue(out next))
         {

@@ -43,7 +43,7 @@ internal sealed class HandlerInvocation(
         try
         {
             var context = message.Context;
-            ref readonly var arrival = ref message.Arrival;
+            var arrival = message.Arrival;
             var series = instruments.Find(MessageOperation.Handle, context.Type, context.Topic);
             var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetTicks();
             if (stopped.IsCancellationRequested || (arrival.Answers is not null && now - arrival.Arrived >= arrival.Timeout.Ticks))
@@ -104,7 +104,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <inheritdoc cref="Finish(NodeInstance, ulong, in Arrival, in Answer)"/>
-    public void Finish(InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
+    public void Finish(in InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
 
     /// <summary>Ends the tracking of a request, and queues the answer if the message needs one.</summary>
     public void Finish(NodeInstance sender, ulong id, in Arrival arrival, in Answer answer)
@@ -199,7 +199,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Finishes a message at once if its handler has already succeeded. Otherwise, finishes it when the handler ends.</summary>
-    private ValueTask Respond(InboundMessage message, ValueTask<MessagePayload> running, in CallMeasurement measurement, CancellationToken token)
+    private ValueTask Respond(in InboundMessage message, ValueTask<MessagePayload> running, in CallMeasurement measurement, CancellationToken token)
     {
         if (!running.IsCompletedSuccessfully)
         {

@@ -15,7 +15,7 @@ internal sealed class HandlerQueue(
     INodeContext host, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessagingCounters counters, TimeSpan patience)
 {
     /// <summary>Queues a message. Returns false, without answering, if there is no room or the handler is closed.</summary>
-    public bool TryEnqueue(InboundMessage message) => dispatcher.TryEnqueue(message);
+    public bool TryEnqueue(in InboundMessage message) => dispatcher.TryEnqueue(message);
 
     /// <inheritdoc cref="HandlerDispatcher.TryShare"/>
     public SharedPlace? TryShare(HandlerEntry account, int size, int copies) => dispatcher.TryShare(account, size, copies);

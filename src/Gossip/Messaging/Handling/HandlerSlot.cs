@@ -38,7 +38,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     public bool HasLeftGates { get; set; }
 
     /// <summary>Gives the slot one message.</summary>
-    public void Assign(InboundMessage message)
+    public void Assign(in InboundMessage message)
     {
         _messages[0] = message;
         (Count, HasBatch, HasLeftGates) = (1, false, false);

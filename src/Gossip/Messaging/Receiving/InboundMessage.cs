@@ -8,20 +8,18 @@ namespace Gossip.Messaging;
 /// <param name="Cancellation">Fires when a request is cancelled or times out, or when the node stops. Null unless this is a request.</param>
 internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long Arrived, AnswerPath? Answers, CancellationTokenSource? Cancellation = null);
 
-/// <summary>An accepted message that is queued for its handler. Moving a struct of this size through the queues costs more than allocating it.</summary>
+/// <summary>An accepted message that is queued for its handler. This is a struct to avoid an allocation per message.</summary>
 /// <param name="handler">The handler.</param>
 /// <param name="context">The message.</param>
 /// <param name="arrival">How it arrived.</param>
 /// <param name="boxedSender">An already boxed copy of the sender to use as an ordering key, or null.</param>
-internal sealed class InboundMessage(HandlerEntry handler, MessageContext context, in Arrival arrival, object? boxedSender = null)
+internal readonly struct InboundMessage(HandlerEntry handler, MessageContext context, in Arrival arrival, object? boxedSender = null)
 {
-    private readonly Arrival _arrival = arrival;
-
     public HandlerEntry Handler { get; } = handler;
 
     public MessageContext Context { get; } = context;
 
-    public ref readonly Arrival Arrival => ref _arrival;
+    public Arrival Arrival { get; } = arrival;
 
     /// <summary>The ordering key. A handler gets messages with equal keys one after the other. Null for unordered messages.</summary>
     public object? Key { get; } = handler.HasGates ? handler.KeyOf(context, boxedSender) : null;

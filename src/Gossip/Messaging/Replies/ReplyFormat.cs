@@ -10,7 +10,7 @@ internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
 
     public MessagePayload Encode(T value) =>
         value is MessageReply reply ? reply.Encode(types)
-        : (_number is null ? types.EncodeValue(value) : types.Encode(value)).Payload.AsReply(_number, headers: null);
+        : (_number is null ? types.EncodeValue(value) : types.Encode(value)).Payload.AsReply(_number ?? MessageTypeNumber.Unregistered, headers: null);
 
     /// <summary>Whether a reply is known to be a <typeparamref name="T"/>.</summary>
     public bool Matches(in MessagePayload reply) => MessagePayload.BuiltInKind<T>() is { } kind ? reply.Kind == kind : reply.ReplyType == _number;

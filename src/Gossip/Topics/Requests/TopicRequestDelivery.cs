@@ -32,6 +32,7 @@ internal sealed class TopicRequestDelivery
         var (time, answer, cancellation) = (_host.TimeProvider, new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
         using var onStop = _messages.Stopped.UnsafeRegister(static source => OpenRequests.Cancel((CancellationTokenSource)source!), cancellation);
         var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation);
+        request = request with { Payload = request.Payload.Copy() }; // a context stays valid after the caller has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
         try
         {

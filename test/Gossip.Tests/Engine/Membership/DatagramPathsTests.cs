@@ -40,6 +40,19 @@ public sealed class DatagramPathsTests
     }
 
     [Fact]
+    public void Node_is_no_longer_cut_off_when_the_only_other_one_has_left()
+    {
+        var world = Start(2);
+        world.Network.DropsDatagrams = static (_, _) => true;
+        world.RunFor(Soon);
+        Assert.True(world.Nodes[0].Self.StreamOnly);
+
+        world.Leave(world.Nodes[1]);
+        world.RunFor(Soon);
+        Assert.False(world.Nodes[0].Self.StreamOnly);
+    }
+
+    [Fact]
     public void Path_in_use_is_checked_before_its_probe_is_due()
     {
         var world = Start(Many);

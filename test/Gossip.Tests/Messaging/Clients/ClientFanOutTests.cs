@@ -17,6 +17,9 @@ public sealed class ClientFanOutTests
 
     private static readonly string[] Members = ["a", "b", "c"];
 
+    /// <summary>The clock of a test cluster runs on while work waits for the thread pool, so a short timeout would depend on the machine.</summary>
+    private static readonly SendOptions Patient = new() { Timeout = TimeSpan.FromMinutes(5) };
+
     private readonly ConcurrentQueue<(NodeId Client, MessageContext Message)> _heard = [];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -29,7 +32,7 @@ public sealed class ClientFanOutTests
         await using var cluster = await GossipTestCluster.StartAsync(Members);
         GossipNode[] clients = [await AddClientAsync(cluster, "x", Members), await AddClientAsync(cluster, "y", "b"), await AddClientAsync(cluster, "z", "c")];
         Array.ForEach(Members, name => Hear(cluster[name]));
-        var options = new SendOptions { Delivery = delivery, Headers = new Dictionary<string, string> { ["kind"] = "news" } };
+        var options = Patient with { Delivery = delivery, Headers = new Dictionary<string, string> { ["kind"] = "news" } };
 
         foreach (var sender in Members.Append("x").Select(name => cluster[name]))
         {
@@ -53,7 +56,7 @@ public sealed class ClientFanOutTests
         var failing = await cluster.AddAsync("failing", options => ClientDirectoryTests.OnlySeed(options, cluster["b"]), Token);
         var slow = await cluster.AddAsync("slow", options => ClientDirectoryTests.OnlySeed(options, cluster["b"]), Token);
         failing.Messages.Handle(Note, static (_, _) => throw new InvalidOperationException("no " + new string('ü', 1000)));
-        slow.Messages.Handle(Note, async (_, token) => await Task.Delay(TimeSpan.FromSeconds(6), cluster.Time, token));
+        slow.Messages.Handle(Note, async (_, token) => await Task.Delay(Patient.Timeout * 1.2, cluster.Time, token));
         var good = await AddClientAsync(cluster, "good", "b");
 
         foreach (var sender in Members)
@@ -75,7 +78,7 @@ public sealed class ClientFanOutTests
         cluster.Cut("c");
         await cluster.UntilAsync(() => cluster["c"].Clients.Count == 0, cancellationToken: Token);
 
-        var result = await SendAsync(cluster, cluster["a"]);
+        var result = await SendAsync(cluster, cluster["a"], new SendOptions { Timeout = TimeSpan.FromMinutes(1) });
 
         Assert.Equal(client.Instance, Assert.Single(result.Targets, static target => target.Succeeded).Target);
         var failure = Assert.Single(result.Targets, static target => !target.Succeeded);
@@ -120,7 +123,7 @@ public sealed class ClientFanOutTests
         var forwarder = cluster["a"].Context.ClientDirectory.List(polling: true).IsEmpty ? "b" : "a";
         var sender = cluster[forwarder == "a" ? "b" : "a"];
 
-        var sends = Task.WhenAll(Enumerable.Range(0, 2 * ClientForwarder.Concurrency).Select(_ => sender.Messages.SendAsync(Target.Clients, Note, MessagePayload.Empty, Token).AsTask()));
+        var sends = Task.WhenAll(Enumerable.Range(0, 2 * ClientForwarder.Concurrency).Select(_ => sender.Messages.SendAsync(Target.Clients, Note, MessagePayload.Empty, Patient, Token).AsTask()));
         await cluster.UntilAsync(() => Volatile.Read(ref waiting) >= ClientForwarder.Concurrency, cancellationToken: Token);
         Assert.NotNull(await cluster.RunAsync(sender.GetActivityAsync(cluster.IdOf(forwarder), Token), Token));
 
@@ -155,7 +158,7 @@ public sealed class ClientFanOutTests
         await using var cluster = await GossipTestCluster.StartAsync(Members);
         var client = await AddClientAsync(cluster, "x", "b");
         Hear(cluster["c"]);
-        var valid = new ClientMessage([client.Instance], Note, (int)PayloadKind.Bytes, default, TimeSpan.FromSeconds(1), Delivery.Reliable, QueueFullMode.Wait, MayCompress: false);
+        var valid = new ClientMessage([client.Instance], Note, (int)PayloadKind.Bytes, default, Patient.Timeout, Delivery.Reliable, QueueFullMode.Wait, MayCompress: false);
 
         Assert.Equal(SendOutcome.Failed, await ForwardAsync(valid with { Type = MessageTypeNumber.Publication }));
         Assert.Equal(SendOutcome.Failed, await ForwardAsync(valid with { Timeout = TimeSpan.FromDays(1) }));
@@ -165,7 +168,7 @@ public sealed class ClientFanOutTests
         Assert.Single(_heard);
 
         async Task<SendOutcome> ForwardAsync(ClientMessage message) => (await cluster.RunAsync(
-            cluster["a"].Messages.Service.SendLibraryRequestAsync(cluster.IdOf("b"), ClientMessage.RequestType, MessagePayload.FromBytes(message.Encode()), TimeSpan.FromSeconds(5), Token), Token)).Answer.Outcome;
+            cluster["a"].Messages.Service.SendLibraryRequestAsync(cluster.IdOf("b"), ClientMessage.RequestType, MessagePayload.FromBytes(message.Encode()), Patient.Timeout, Token), Token)).Answer.Outcome;
     }
 
     [Fact]
@@ -200,7 +203,7 @@ public sealed class ClientFanOutTests
     }
 
     private static Task<SendResult> SendAsync(GossipTestCluster cluster, GossipNode sender, SendOptions? options = null) =>
-        cluster.RunAsync(sender.Messages.SendAsync(Target.Clients, Note, MessagePayload.FromText("hello"), options, Token).AsTask(), Token);
+        cluster.RunAsync(sender.Messages.SendAsync(Target.Clients, Note, MessagePayload.FromText("hello"), options ?? Patient, Token).AsTask(), Token);
 
     /// <summary>Adds a client that joins through the first of some members, and sends to each of them.</summary>
     private async Task<GossipNode> AddClientAsync(GossipTestCluster cluster, string name, params string[] members)

@@ -115,6 +115,34 @@ public class TopicOrderTests
     }
 
     [Fact]
+    public async Task Hanging_subscription_beside_another_does_not_block_other_topics()
+    {
+        var (a, b) = (_cluster.Add([]), _cluster.Add([], new MessagingOptions { HandlerQueue = 14 }));
+        await _cluster.Run(b.Topics.SubscribeAsync("t.*", static (_, _) => new(new TaskCompletionSource().Task), new SubscribeOptions { MaxConcurrency = 1 }, Token));
+        await _cluster.Run(b.Topics.SubscribeAsync(">", static (_, _) => default, cancellationToken: Token));
+        for (var count = 1; b.Messages.Service.Counters.Refused == 0; count++)
+        {
+            _ = StartPublishing(a, 1);
+            await _cluster.RunUntil(() => b.Messages.Service.Counters.Received == count && b.Messages.Service.RunningHandlers == 1 && !b.Messages.Service.IsBusy);
+        }
+
+        var result = await _cluster.Run(a.Topics.PublishAsync("other", 0, cancellationToken: Token).AsTask());
+
+        Assert.Equal(SendOutcome.Handled, result.Targets.Single().Outcome);
+    }
+
+    [Fact]
+    public async Task Own_publication_keeps_its_bytes_when_the_publisher_reuses_them()
+    {
+        var (node, bytes) = (_cluster.Add([]), new byte[] { 1 });
+        var inbox = await _cluster.Run(node.Topics.OpenInboxAsync("t", cancellationToken: Token));
+        await _cluster.Run(node.Topics.PublishAsync("t", TestCluster.Type, MessagePayload.FromBytes(bytes), cancellationToken: Token).AsTask());
+        bytes[0] = 2;
+
+        Assert.Equal([1], (await inbox.FirstAsync(Token)).ReadBytes().ToArray());
+    }
+
+    [Fact]
     public async Task Bad_options_are_refused()
     {
         var topics = _cluster.Add([]).Topics;

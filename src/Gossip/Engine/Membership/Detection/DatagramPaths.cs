@@ -230,6 +230,13 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
             }
         }
 
+        if (IsCutOff && pinged == 0 && !context.Table.All.Any(static member => member.State == MemberState.Dead))
+        {
+            // All members that use UDP have left, so no answer could ever lift the verdict. Dead ones may only be behind a partition.
+            ChangeAll(DatagramVerdict.PresumedBlocked, DatagramVerdict.Open, context.Options.Traits);
+            context.Outbox.ViewChanged = true;
+        }
+
         IsRetrying = pinged > 0;
         _nextRetry = isAnyBlocked ? Now + (StepsPerRetry * StepInterval) : long.MaxValue;
     }

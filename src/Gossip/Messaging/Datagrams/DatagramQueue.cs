@@ -1,0 +1,123 @@
+using System.Buffers;
+using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Wire;
+
+namespace Gossip.Messaging;
+
+/// <summary>Keeps the messages of received datagrams, and passes them to <paramref name="unpack"/> on one pool thread at a time. Thread-safe.</summary>
+/// <param name="host">The node.</param>
+/// <param name="backgroundWork">Counts the queue as work while it is not empty.</param>
+/// <param name="counters">Counts the messages that do not fit.</param>
+/// <param name="unpack">Takes the messages of one entry.</param>
+/// <param name="isTurnOver">
+/// For an <paramref name="unpack"/> that never blocks: whether the handlers that it has queued must run before it goes on. Null if it runs handlers itself.
+/// </param>
+internal sealed class DatagramQueue(
+    INodeContext host, BackgroundWorkTracker backgroundWork, MessagingCounters counters, DatagramQueue.Unpacker unpack, Func<bool>? isTurnOver = null)
+    : IThreadPoolWorkItem
+{
+    /// <summary>The size limit of the queue in bytes. It is about the size of the socket's receive buffer. Messages that do not fit are dropped.</summary>
+    private const int MaxBytes = 2 << 20;
+
+    /// <summary>The bytes added to the size of each entry, so that <see cref="MaxBytes"/> also limits the number of tiny entries.</summary>
+    private const int Overhead = 128;
+
+    /// <summary>The most entries in a turn, for messages that are rejected and so never fill the handler queue.</summary>
+    private const int MaxTurn = 64;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<(MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length)> _queue = new();
+    private int _bytes;
+    private volatile bool _isRunning;
+
+    public delegate void Unpacker(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages);
+
+    /// <summary>Whether an entry is waiting or being unpacked.</summary>
+    public bool IsRunning => _isRunning;
+
+    public void Enqueue(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages)
+    {
+        lock (_gate)
+        {
+            if (_bytes + messages.Length + Overhead > MaxBytes)
+            {
+                counters.CountDropped(Count(messages));
+                return;
+            }
+
+            var copy = ArrayPool<byte>.Shared.Rent(messages.Length);
+            messages.CopyTo(copy);
+            _queue.Enqueue((origin, header, copy, messages.Length));
+            _bytes += messages.Length + Overhead;
+            if (_isRunning)
+            {
+                return;
+            }
+
+            _isRunning = true;
+        }
+
+        backgroundWork.Begin();
+        host.Defer(this);
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        while (isTurnOver is null ? TryUnpackNext() : TryTakeTurn())
+        {
+            if (isTurnOver is not null)
+            {
+                host.Defer(this); // behind the handlers
+                return;
+            }
+        }
+
+        backgroundWork.End();
+    }
+
+    private static int Count(ReadOnlySpan<byte> messages)
+    {
+        var count = 0;
+        for (var reader = new WireReader(messages); reader.Next();)
+        {
+            count += reader.Field == (int)MessageKind.Envelope ? 1 : 0;
+        }
+
+        return count;
+    }
+
+    /// <summary>Returns false when the queue has run empty.</summary>
+    private bool TryTakeTurn()
+    {
+        using var postponed = new PostponedWork(runsHere: false);
+        for (var count = 1; TryUnpackNext(); count++)
+        {
+            if (count == MaxTurn || isTurnOver!())
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool TryUnpackNext()
+    {
+        (MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length) next;
+        lock (_gate)
+        {
+            if (!_queue.TryDequeue(out next))
+            {
+                _isRunning = false;
+                return false;
+            }
+
+            _bytes -= next.Length + Overhead;
+        }
+
+        unpack(next.Origin, next.Header, next.Messages.AsSpan(0, next.Length));
+        ArrayPool<byte>.Shared.Return(next.Messages);
+        return true;
+    }
+}
