@@ -38,7 +38,7 @@ public sealed class GossipChannels : IAsyncDisposable
         }
         catch
         {
-            RemoveHandlers();
+            _ = RemoveHandlersAsync();
             throw;
         }
 
@@ -82,13 +82,14 @@ public sealed class GossipChannels : IAsyncDisposable
     /// <returns>A task that completes when every message in the outbox has been sent or has failed.</returns>
     public async ValueTask DisposeAsync()
     {
-        RemoveHandlers();
+        var removing = RemoveHandlersAsync();
         _outbox.Writer.TryComplete();
         _inbox.Writer.TryComplete(); // waiting handlers then fail, and their senders get an error
-        await _sending.ConfigureAwait(false);
+        await Task.WhenAll(removing, _sending).ConfigureAwait(false);
     }
 
-    private void RemoveHandlers() => _handlers.ForEach(static handler => handler.Dispose());
+    /// <summary>Removes the handlers at once. The task waits for their calls, which may be waiting for room in the inbox.</summary>
+    private Task RemoveHandlersAsync() => Task.WhenAll(_handlers.Select(static handler => ((IAsyncDisposable)handler).DisposeAsync().AsTask()));
 
     private async Task SendAllAsync()
     {

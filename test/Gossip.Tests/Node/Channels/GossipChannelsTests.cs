@@ -57,7 +57,7 @@ public class GossipChannelsTests
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var a = cluster.Nodes.First();
-        var b = await cluster.AddAsync(options => options.Messaging = new MessagingOptions { HandlerConcurrency = 1, HandlerQueue = 1 });
+        var b = await cluster.AddAsync(options => (options.Messaging, options.StopTimeout) = (new() { HandlerConcurrency = 1, HandlerQueue = 1 }, TimeSpan.FromHours(1)));
         await cluster.FormedAsync();
         var channels = b.OpenChannels(Type);
         var options = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
@@ -73,7 +73,13 @@ public class GossipChannelsTests
         Assert.False(waiting.IsCompleted);
         Assert.True(channels.Inbox.TryRead(out _));
         Assert.Equal(SendOutcome.Handled, (await waiting).Targets[0].Outcome);
-        await channels.DisposeAsync();
+
+        // The disposal must not wait for a handler that waits for the inbox.
+        await Awaiting.UntilAsync(() => b.Messages.Service.RunningHandlers == 0);
+        var last = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, options, Token);
+        await Awaiting.UntilAsync(() => b.Messages.Service.RunningHandlers == 1);
+        await Task.Run(() => channels.DisposeAsync().AsTask(), Token).InTime();
+        Assert.True((await last).Targets[0].Outcome is SendOutcome.Failed or SendOutcome.NoHandler); // the second if its call had not begun
         Assert.Equal(SendOutcome.NoHandler, (await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, options, Token)).Targets[0].Outcome);
     }
 
