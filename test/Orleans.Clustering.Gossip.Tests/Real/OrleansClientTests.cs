@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using Gossip;
+using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
+using Orleans.Runtime.Placement;
 using Samples;
 using Xunit;
 
@@ -57,13 +59,14 @@ public sealed class OrleansClientTests
     public async Task Grain_calls_reach_grains_on_all_silos()
     {
         await using var cluster = await SiloCluster.StartAsync(3);
-        var places = new HashSet<string>(StringComparer.Ordinal);
-        for (var key = 0; key < 60; key++)
+        await cluster.AwaitActiveAsync(3);
+        var key = 0;
+        foreach (var silo in cluster.Test.Silos)
         {
-            places.Add(await cluster.Client.GetGrain<IEchoGrain>(key).WhereAsync());
+            // Orleans places grains by load, so it may spare a silo. It follows a hint as soon as it has fetched that silo's list of grain types.
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, silo.SiloAddress);
+            await Awaiting.UntilAsync(async () => await cluster.Client.GetGrain<IEchoGrain>(key++).WhereAsync() == silo.SiloAddress.ToParsableString());
         }
-
-        Assert.Equal(3, places.Count);
     }
 
     /// <summary>Orleans connects to a gateway at the first call through it. It reports the number of connections from several threads in any order, so the highest one counts.</summary>
