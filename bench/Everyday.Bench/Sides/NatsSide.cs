@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Gossip;
 using NATS.Client.Core;
 
@@ -8,6 +10,8 @@ namespace Everyday.Bench.Sides;
 internal sealed class NatsSide : Side, INatsSerialize<Order>, INatsDeserialize<Order>
 {
     private const string Question = "question", TypedQuestion = "question.record";
+
+    private static readonly JsonTypeInfo<Order> Contract = (JsonTypeInfo<Order>)JsonSerializerOptions.Default.GetTypeInfo(typeof(Order));
 
     private NatsConnection Connection { get; set; } = null!;
 
@@ -65,9 +69,9 @@ internal sealed class NatsSide : Side, INatsSerialize<Order>, INatsDeserialize<O
         _ => _ => SentAsync(Connection.PublishAsync(One, Body)),
     };
 
-    public void Serialize(IBufferWriter<byte> bufferWriter, Order value) => MessagePackCodec.Default.Encode(bufferWriter, value, null);
+    public void Serialize(IBufferWriter<byte> bufferWriter, Order value) => MessagePackCodec.Default.Encode(bufferWriter, value, Contract);
 
-    public Order? Deserialize(in ReadOnlySequence<byte> buffer) => MessagePackCodec.Default.Decode<Order>(buffer.IsSingleSegment ? buffer.First : buffer.ToArray(), null);
+    public Order? Deserialize(in ReadOnlySequence<byte> buffer) => MessagePackCodec.Default.Decode<Order>(buffer.IsSingleSegment ? buffer.First : buffer.ToArray(), Contract);
 
     private static async ValueTask<bool> SentAsync(ValueTask sending)
     {
