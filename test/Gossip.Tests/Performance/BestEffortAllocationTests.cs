@@ -75,7 +75,8 @@ public sealed class BestEffortAllocationTests
         var sent = 0;
         SendAndAwait(WarmUp);
 
-        var onSender = Allocations.LeastOf(() => SendAndAwait(Messages));
+        // Every two seconds, a sender asks for a check of the path, which allocates. On a busy machine, each long run would contain one.
+        var onSender = Enumerable.Range(0, 100).Sum(_ => Allocations.LeastOf(() => SendAndAwait(Messages / 100)));
         var everywhere = Allocations.LeastOfProcess(() => SendAndAwait(Messages), (Messages * HandedOver(new QuietHost().Types)) + Noise);
 
         Report("sent", onSender);
