@@ -75,7 +75,7 @@ internal sealed class TestCluster
         }
     }
 
-    /// <summary>The meter of all nodes, or null if nobody listens.</summary>
+    /// <summary>The meter of all nodes, or null if the test reads no metrics.</summary>
     public Meter? Meter { get; init; }
 
     /// <summary>How long a disposal waits for running calls. Most tests leave a handler hanging when they end.</summary>

@@ -7,7 +7,7 @@ namespace Gossip.Messaging;
 internal readonly record struct OutboundCall<TOptions>(Target Target, string? Topic, int Type, MessagePayload Payload, TOptions Options);
 
 /// <summary>
-/// The one way from the application to the network: metrics, outbound middleware, a span, and then <see cref="Start"/>. A step that nobody uses costs one
+/// The one way from the application to the network: metrics, outbound middleware, a span, and then <see cref="Start"/>. An unused step costs one
 /// check. Subclasses say what differs between sends, requests and publications.
 /// </summary>
 internal abstract class OutboundPath<TOptions, TResult>(MessagingService messaging, MessageOperation operation)

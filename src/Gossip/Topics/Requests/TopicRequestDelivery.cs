@@ -104,7 +104,7 @@ internal sealed class TopicRequestDelivery
         return refusal;
     }
 
-    /// <summary>Gets the handlers of a topic, beginning with the one whose turn it is. Clients that are not connected come last.</summary>
+    /// <summary>Gets the handlers of a topic in round-robin order. Clients that are not connected come last.</summary>
     private TopicConsumer[] NextOrder(string topic)
     {
         var known = _matches.For(state: null, _local.Changes);

@@ -51,7 +51,7 @@ public class DisposalTests
                 _story.Enqueue("disposed");
             });
             SpinWait.SpinUntil(() => _b.Messages.Service.Handlers.Find(Type, MessageVerb.Message) is null);
-            Thread.Sleep(50); // time for a disposal that does not wait
+            Thread.Sleep(50); // lets a faulty disposal return first; a correct one passes however long this takes
             _story.Enqueue("ended");
         });
 

@@ -40,7 +40,7 @@ internal sealed class LaneSend(LaneSendPool pool, bool isReusable) : PendingCall
         return new ValueTask<SendResult>(this, _result.Version);
     }
 
-    /// <remarks>A task that nobody awaits yet completes at once, so that it needs no thread.</remarks>
+    /// <remarks>If the task is not awaited yet, it completes at once and needs no thread.</remarks>
     public override void End(in Answer answer)
     {
         _outcome = answer.Outcome == SendOutcome.Handled ? pool.HandledResult : answer.ToResult(pool.Peer.Instance);
