@@ -24,6 +24,12 @@ internal interface ICoordination
     /// <summary>Reads the state of all locks and the store. The result includes every change that completed before the call.</summary>
     ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Lists the entries whose keys start with a prefix, in at least one page. All pages come from one state, which includes every change that completed
+    /// before the first page was requested.
+    /// </summary>
+    IAsyncEnumerable<StorePage> ListAsync(string prefix, CancellationToken cancellationToken);
+
     /// <summary>Writes to the store. The write is applied at most once, even if it is sent several times.</summary>
     /// <returns>
     /// The result. Its outcome is <see cref="CoordinationOutcome.Done"/>, <see cref="CoordinationOutcome.Refused"/>, or another value that says why the write

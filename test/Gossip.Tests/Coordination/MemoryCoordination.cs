@@ -116,6 +116,12 @@ internal sealed class MemoryNode : ICoordination
 
     public ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_cluster.State);
 
+    public async IAsyncEnumerable<StorePage> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var state = await ReadAsync(cancellationToken);
+        yield return new StorePage(state.Version, state.Clock, [.. state.List(prefix)]);
+    }
+
     public ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken) => ValueTask.FromResult(_cluster.Apply(write));
 
     public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)

@@ -158,6 +158,12 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
             ? await host.ReadAsync(cancellationToken).ConfigureAwait(false)
             : CoordinationState.Empty; // a read, such as a dashboard's, does not create the register
 
+    public async IAsyncEnumerable<StorePage> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var state = await ReadAsync(cancellationToken).ConfigureAwait(false);
+        yield return new StorePage(state.Version, state.Clock, [.. state.List(prefix)]);
+    }
+
     public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken) =>
         await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).WriteAsync(write, cancellationToken).ConfigureAwait(false);
 

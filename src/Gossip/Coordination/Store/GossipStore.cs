@@ -39,6 +39,20 @@ public sealed class GossipStore : IGossipStore
         return [.. (await _source.ReadAsync(cancellationToken).ConfigureAwait(false)).List(prefix).Select(entry => ToPublicEntry(entry)!)];
     }
 
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<StoreEntry> EnumerateAsync(string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        var coordination = await _source(cancellationToken).ConfigureAwait(false);
+        await foreach (var page in coordination.ListAsync(prefix, cancellationToken).ConfigureAwait(false))
+        {
+            foreach (var entry in page.Entries)
+            {
+                yield return new StoreEntry(entry, _types);
+            }
+        }
+    }
+
     /// <inheritdoc cref="SetAsync{T}"/>
     public async Task<StoreEntry?> SetAsync(string key, MessagePayload value, SetOptions? options = null, CancellationToken cancellationToken = default)
     {

@@ -33,6 +33,14 @@ public interface IGossipStore
     /// <inheritdoc cref="GetAsync" path="/exception"/>
     Task<IReadOnlyList<StoreEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default);
 
+    /// <summary>Reads the same snapshot as <see cref="ListAsync"/>, page by page, so that a large prefix need not fit in memory at once.</summary>
+    /// <remarks>
+    /// A voter keeps the snapshot for a minute after each page of about 256 KiB. If the enumeration pauses for longer, or that voter stops, it throws
+    /// <see cref="CoordinationUnavailableException"/>.
+    /// </remarks>
+    /// <inheritdoc cref="ListAsync"/>
+    IAsyncEnumerable<StoreEntry> EnumerateAsync(string prefix = "", CancellationToken cancellationToken = default);
+
     /// <summary>Creates or overwrites an entry.</summary>
     /// <typeparam name="T">
     /// The type of the value: text, a number, bytes, a <see cref="MessagePayload"/>, or a type of your own. It needs no registration, except with trimming.
