@@ -11,8 +11,9 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 
     public IRegisterState Empty { get; } = CoordinationState.Empty with { LocalLeaseTime = leaseTime };
 
-    public static byte[] Encode(CoordinationState state) =>
-        WireEncoding.Encode(state, SavedCoordination.Write, state.Bytes + state.Store.Log.Bytes + SizeHintMargin);
+    public static byte[] Encode(CoordinationState state) => state.IsLarge
+        ? throw new InvalidOperationException("A large state is encoded only in pieces. Older library versions would read it whole, and apply other limits.")
+        : WireEncoding.Encode(state, SavedCoordination.Write, state.Bytes + state.Store.Log.Bytes + SizeHintMargin);
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {
@@ -23,7 +24,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 
     public static bool TryReadState(ReadOnlySpan<byte> bytes, out CoordinationState? state)
     {
-        state = SavedCoordination.TryRead(bytes, out var saved) ? saved.Restore() : null;
+        state = SavedCoordination.TryRead(bytes, out var saved) ? saved.Restore(StoreEntries.Empty) : null;
         return state is not null;
     }
 }

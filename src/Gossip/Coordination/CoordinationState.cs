@@ -58,6 +58,9 @@ internal sealed record CoordinationState : IRegisterState
     /// </summary>
     public Guid Register { get; init; }
 
+    /// <summary>Whether the larger limits apply. Once set, it stays set.</summary>
+    public bool IsLarge { get; init; }
+
     public long Height => Version;
 
     /// <summary>The size in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it, excluding the store's change log.</summary>
@@ -88,11 +91,17 @@ internal sealed record CoordinationState : IRegisterState
 
     public ReadOnlyMemory<byte> Save() => CoordinationFormat.Encode(this);
 
+    public IEnumerable<byte[]> PiecesSince(IRegisterState basis) => StatePiece.Between((CoordinationState)basis, this);
+
+    public IRegisterState? WithPiece(ReadOnlySpan<byte> piece) => StatePiece.TryRead(piece, out var read) ? read.ApplyTo(this) : null;
+
+    public ReadOnlyMemory<byte> CreateSuccessorChange(long above) => OperationFormat.Encode(new RestoreState((CoordinationState)CreateSuccessor(above)));
+
     /// <summary>
-    /// Creates the change that initializes a successor from this state. All leases and locks of the lost register end. Their holders may not know that yet, so
-    /// the successor grants no lock until the longest lease has certainly expired.
+    /// Creates the first state of a successor. All leases and locks of the lost register end. Their holders may not know that yet, so the successor grants no
+    /// lock until the longest lease has certainly expired.
     /// </summary>
-    public ReadOnlyMemory<byte> CreateSuccessorChange(long above)
+    public IRegisterState CreateSuccessor(long above)
     {
         var version = Math.Max(above, Version) + SuccessorVersionGap;
         var store = Store;
@@ -103,13 +112,13 @@ internal sealed record CoordinationState : IRegisterState
 
         // This copy may lack the latest leases, or be empty. Their holders probably use this node's lease time or the default one.
         TimeSpan[] leaseTimes = [LongestLease, LocalLeaseTime, CoordinationLimits.DefaultLeaseTime];
-        return OperationFormat.Encode(new RestoreState(this with
+        return this with
         {
             Version = version,
             Pause = leaseTimes.Max(),
             Locks = LockTable.Empty with { IsPaused = true },
             Store = store with { Log = new ChangeLog(version, [], 0) },
-        }));
+        };
     }
 
     /// <summary>

@@ -18,21 +18,26 @@ internal readonly partial record struct SavedCoordination(
     ReadOnlyMemory<byte> Unknown)
 {
     /// <summary>Writes a state. Its entries and changes are taken directly from the store, without a copy.</summary>
-    public static void Write(ref WireWriter writer, CoordinationState state)
-    {
-        var (locks, logStart) = (state.Locks, state.Store.Log.StartVersion);
-        SavedCoordination saved = new(state.Version, state.Clock, state.Pause, state.LongestLease, locks.Leases, locks.Locks, [], logStart, [], state.Unknown);
-        Write(ref writer, saved, state.Store);
-    }
+    public static void Write(ref WireWriter writer, CoordinationState state) => Write(ref writer, state, state.Store.Entries);
 
-    /// <summary>Builds the state. Returns null if the parts contradict each other.</summary>
-    public CoordinationState? Restore() => RestoreLocks() is { } locks && RestoreStore() is { } store
+    /// <summary>Writes all of a state except its entries.</summary>
+    public static void WriteRest(ref WireWriter writer, CoordinationState state) => Write(ref writer, state, EntryTree.Empty);
+
+    /// <summary>Builds the state, with the saved entries added to those of a store. Returns null if the parts contradict each other.</summary>
+    public CoordinationState? Restore(StoreEntries loaded) => RestoreLocks() is { } locks && RestoreStore(loaded) is { } store
         ? new() { Version = Version, Clock = Clock, Pause = Pause, LongestLease = LongestLease, Locks = locks, Store = store, Unknown = Unknown }
         : null;
 
-    private static void WriteEntries(ref WireWriter writer, int field, IEnumerable<StoredEntry> _, StoreEntries store)
+    private static void Write(ref WireWriter writer, CoordinationState state, EntryTree entries)
     {
-        foreach (var entry in store.Entries)
+        var (locks, logStart) = (state.Locks, state.Store.Log.StartVersion);
+        SavedCoordination saved = new(state.Version, state.Clock, state.Pause, state.LongestLease, locks.Leases, locks.Locks, [], logStart, [], state.Unknown);
+        Write(ref writer, saved, entries, state.Store);
+    }
+
+    private static void WriteEntries(ref WireWriter writer, int field, IEnumerable<StoredEntry> _, EntryTree entries)
+    {
+        foreach (var entry in entries)
         {
             StoredEntry.Write(ref writer, field, entry);
         }
@@ -42,7 +47,7 @@ internal readonly partial record struct SavedCoordination(
     {
         foreach (var change in store.Log.All)
         {
-            var isCurrent = change.Entry is { } entry && store.Entries.TryGetValue(entry, out var current) && current.Version == entry.Version;
+            var isCurrent = change.Entry is { } entry && store.Find(entry.Key)?.Version == entry.Version;
             StoredChange.Write(ref writer, field, isCurrent, isCurrent ? change with { Entry = null } : change);
         }
     }
@@ -81,23 +86,16 @@ internal readonly partial record struct SavedCoordination(
     }
 
     /// <summary>Returns null if two entries have the same key.</summary>
-    private StoreEntries? RestoreStore()
+    private StoreEntries? RestoreStore(StoreEntries loaded)
     {
-        var entries = new Dictionary<string, StoredEntry>(Entries.Count, StringComparer.Ordinal);
-        if (!Entries.All(entry => entries.TryAdd(entry.Key, entry)))
+        if (loaded.Load([.. Entries.Select(static entry => new EntryEdit(entry.Key, entry))]) is not { } store)
         {
             return null;
         }
 
-        var log = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = entries.GetValueOrDefault(item.Change.Key) } : item.Change)
-            .ToImmutableList();
-        return StoreEntries.Empty with
+        var log = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = store.Find(item.Change.Key) } : item.Change).ToImmutableList();
+        return store with
         {
-            Entries = Entries.ToImmutableSortedSet(StoredEntry.ByKey),
-            Expiring = [.. Entries.Where(static entry => entry.Expires > TimeSpan.Zero)
-                .Select(static entry => new EntryIndexKey(entry.Expires.Ticks, entry.Key))],
-            Bound = [.. Entries.Where(static entry => entry.BoundTo > 0).Select(static entry => new EntryIndexKey(entry.BoundTo, entry.Key))],
-            Bytes = Entries.Sum(StoreEntries.SizeOf),
             Log = new ChangeLog(LogStart, log, log.Sum(ChangeLog.SizeOf) + Changes.Sum(static item => item.Change.Entry?.Value.Length ?? 0)),
         };
     }

@@ -143,6 +143,7 @@ internal sealed class RandomValues(ulong seed)
         var entries = Some(Entry, atLeast: 1);
         var changes = Some(() => Flag() ? entries[Random.Next(entries.Length)] : Maybe(Entry))
             .Select(entry => new StoredChange(Number(), entry?.Key ?? Key(), entry) { Unknown = Unknown() });
+        var distinct = ImmutableSortedSet.Create<StoredEntry>(Comparer<StoredEntry>.Create(static (a, b) => string.CompareOrdinal(a.Key, b.Key))).Union(entries);
         return new CoordinationState
         {
             Version = Number(),
@@ -150,7 +151,10 @@ internal sealed class RandomValues(ulong seed)
             Pause = Time(),
             LongestLease = Time(),
             Locks = new LockTable { Leases = leases, Locks = locks },
-            Store = new StoreEntries { Entries = StoreEntries.Empty.Entries.Union(entries), Log = new ChangeLog(Number(), [.. changes], 0) },
+            Store = StoreEntries.Empty.Load([.. distinct.Select(static entry => new EntryEdit(entry.Key, entry))])! with
+            {
+                Log = new ChangeLog(Number(), [.. changes], 0),
+            },
             Unknown = Unknown(),
         };
 

@@ -6,6 +6,9 @@ namespace Gossip.Agreement;
 /// </summary>
 internal interface IRegisterState
 {
+    /// <summary>The largest piece of a large state, in bytes.</summary>
+    const int MaxPieceBytes = 16 * 1024 * 1024;
+
     /// <summary>
     /// Applies a change. Must not throw, whatever the input. The behaviour of each kind of change must stay the same in all library versions, because
     /// acceptors on different versions apply the same batch. New behaviour needs a new kind of change.
@@ -18,7 +21,7 @@ internal interface IRegisterState
     /// <returns>The new state, or this object when nothing changes.</returns>
     IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result);
 
-    /// <summary>Encodes the whole state.</summary>
+    /// <summary>Encodes the whole state, which must not be large.</summary>
     ReadOnlyMemory<byte> Save();
 
     /// <summary>The version number of the state. It never decreases, and it increases with every change that users can observe.</summary>
@@ -31,6 +34,24 @@ internal interface IRegisterState
     /// </param>
     /// <returns>The change, or an empty buffer if there is nothing to copy.</returns>
     ReadOnlyMemory<byte> CreateSuccessorChange(long above);
+
+    /// <summary>Whether the state may exceed a frame, so that it is sent and stored only in pieces. The members below are for such states.</summary>
+    bool IsLarge => false;
+
+    /// <summary>
+    /// Encodes the pieces that turn another state of the same format, such as the empty one, into this large state. Each is encoded only when it is enumerated.
+    /// Their number follows the difference between the states. If both are the same object, there are none.
+    /// </summary>
+    IEnumerable<byte[]> PiecesSince(IRegisterState basis) => throw new NotSupportedException();
+
+    /// <summary>
+    /// Applies the next piece. Returns null if it is malformed, and never throws. The result is large only after the last piece, and until then is of no use
+    /// except for the next piece.
+    /// </summary>
+    IRegisterState? WithPiece(ReadOnlySpan<byte> piece) => null;
+
+    /// <summary>Creates the state that <see cref="CreateSuccessorChange"/> would lead to. No change can hold a large state.</summary>
+    IRegisterState CreateSuccessor(long above) => throw new NotSupportedException();
 }
 
 /// <summary>Creates the states of one kind of register.</summary>

@@ -108,6 +108,19 @@ internal sealed partial class RegisterValue
         };
     }
 
+    /// <summary>Copies the value with another state: a placeholder for a large state, or the large state in place of its placeholder.</summary>
+    public RegisterValue WithState(IRegisterState state) => new()
+    {
+        Lineage = Lineage,
+        Configuration = Configuration,
+        NextConfiguration = NextConfiguration,
+        Position = Position,
+        Sessions = Sessions,
+        Forgotten = Forgotten,
+        State = state,
+        Unknown = Unknown,
+    };
+
     private static bool TryReadState(ReadOnlySpan<byte> bytes, IRegisterFormat states, out IRegisterState state) => states.TryRead(bytes, out state);
 
     /// <summary>Writes the state that the caller has saved, in order to know the size of the value.</summary>

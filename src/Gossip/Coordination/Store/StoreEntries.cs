@@ -12,7 +12,7 @@ internal sealed record StoreEntries
 
     public static StoreEntries Empty { get; } = new();
 
-    public ImmutableSortedSet<StoredEntry> Entries { get; init; } = ImmutableSortedSet.Create<StoredEntry>(StoredEntry.ByKey);
+    public EntryTree Entries { get; private init; } = EntryTree.Empty;
 
     /// <summary>
     /// An index of the entries with a time to live, ordered by expiry time. The index is computed from <see cref="Entries"/>, so it is not stored.
@@ -32,35 +32,37 @@ internal sealed record StoreEntries
     public static int SizeOf(StoredEntry entry) =>
         CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(entry.Key) + entry.Value.Length + entry.Unknown.Length;
 
-    public StoredEntry? Find(string key) => Entries.TryGetValue(StoredEntry.ForLookup(key), out var entry) ? entry : null;
+    public StoredEntry? Find(string key) => Entries.Find(key);
+
+    /// <summary>Lists the entries in ordinal order, beginning with the first whose key is not below the given one.</summary>
+    public IEnumerable<StoredEntry> From(string key) => Entries.From(key);
 
     /// <summary>Lists the entries whose keys start with a prefix, in ordinal order.</summary>
-    public IEnumerable<StoredEntry> List(string prefix)
-    {
-        var first = Entries.IndexOf(StoredEntry.ForLookup(prefix));
-        for (var i = first < 0 ? ~first : first; i < Entries.Count && Entries[i].Key.StartsWith(prefix, StringComparison.Ordinal); i++)
-        {
-            yield return Entries[i];
-        }
-    }
+    public IEnumerable<StoredEntry> List(string prefix) => From(prefix).TakeWhile(entry => entry.Key.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Writes an entry.</summary>
-    public StoreEntries Put(StoredEntry entry)
-    {
-        var (before, others) = (Find(entry.Key), Without(entry.Key));
-        return others with
-        {
-            Entries = others.Entries.Add(entry),
-            Expiring = entry.Expires > TimeSpan.Zero ? others.Expiring.Add(new EntryIndexKey(entry.Expires.Ticks, entry.Key)) : others.Expiring,
-            Bound = entry.BoundTo > 0 ? others.Bound.Add(new EntryIndexKey(entry.BoundTo, entry.Key)) : others.Bound,
-            Bytes = others.Bytes + SizeOf(entry),
-            Log = Log.Add(new StoredChange(entry.Version, entry.Key, entry), before),
-        };
-    }
+    public StoreEntries Put(StoredEntry entry) => Change(new StoredChange(entry.Version, entry.Key, entry), Find(entry.Key));
 
     /// <summary>Removes an entry, if it exists.</summary>
-    public StoreEntries Remove(string key, long version) =>
-        Find(key) is { } entry ? Without(key) with { Log = Log.Add(new StoredChange(version, key, Entry: null), entry) } : this;
+    public StoreEntries Remove(string key, long version) => Find(key) is { } entry ? Change(new StoredChange(version, key, Entry: null), entry) : this;
+
+    /// <summary>Writes and removes entries that were saved, and leaves the log as it is. Returns null if two edits have the same key.</summary>
+    public StoreEntries? Load(EntryEdit[] edits)
+    {
+        Array.Sort(edits, static (one, other) => string.CompareOrdinal(one.Key, other.Key));
+        var loaded = this;
+        for (var i = 0; i < edits.Length; i++)
+        {
+            if (i > 0 && edits[i].Key == edits[i - 1].Key)
+            {
+                return null;
+            }
+
+            loaded = loaded.Replace(Find(edits[i].Key), edits[i].Entry, Entries, Log);
+        }
+
+        return loaded with { Entries = Entries.With(edits) };
+    }
 
     /// <summary>Removes the entries whose time to live has ended.</summary>
     public StoreEntries Expire(TimeSpan clock, long version)
@@ -104,13 +106,24 @@ internal sealed record StoreEntries
             : null;
     }
 
-    private StoreEntries Without(string key) => Find(key) is not { } entry ? this : this with
+    private StoreEntries Change(StoredChange change, StoredEntry? before) =>
+        Replace(before, change.Entry, Entries.With(new EntryEdit(change.Key, change.Entry)), Log.Add(change, before));
+
+    /// <summary>Updates all that is computed from the entries, for one entry that replaces another. Either may be null.</summary>
+    private StoreEntries Replace(StoredEntry? before, StoredEntry? after, EntryTree entries, ChangeLog log) => this with
     {
-        Entries = Entries.Remove(entry),
-        Expiring = Expiring.Remove(new EntryIndexKey(entry.Expires.Ticks, key)),
-        Bound = Bound.Remove(new EntryIndexKey(entry.BoundTo, key)),
-        Bytes = Bytes - SizeOf(entry),
+        Entries = entries,
+        Log = log,
+        Expiring = Reindex(Expiring, before?.Key, before?.Expires.Ticks, after?.Key, after?.Expires.Ticks),
+        Bound = Reindex(Bound, before?.Key, before?.BoundTo, after?.Key, after?.BoundTo),
+        Bytes = Bytes - (before is null ? 0 : SizeOf(before)) + (after is null ? 0 : SizeOf(after)),
     };
+
+    private static ImmutableSortedSet<EntryIndexKey> Reindex(ImmutableSortedSet<EntryIndexKey> index, string? oldKey, long? old, string? newKey, long? now)
+    {
+        index = old > 0 ? index.Remove(new EntryIndexKey(old.Value, oldKey!)) : index;
+        return now > 0 ? index.Add(new EntryIndexKey(now.Value, newKey!)) : index;
+    }
 }
 
 /// <summary>An index item that sorts entries by a number (an expiry time, a fencing token or a lease number), and then by key.</summary>

@@ -27,11 +27,10 @@ internal sealed partial record StoredEntry(
     /// <summary>Encoded fields that only newer library versions understand. They are written back unchanged.</summary>
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
-    /// <summary>Orders entries by key, ordinally.</summary>
-    public static Comparer<StoredEntry> ByKey { get; } = Comparer<StoredEntry>.Create(static (a, b) => string.CompareOrdinal(a.Key, b.Key));
-
-    /// <summary>Creates a placeholder entry for looking up a key in a sorted set.</summary>
-    public static StoredEntry ForLookup(string key) => new(key, default, default, 0);
+    /// <summary>Whether two entries are equal, with their bytes compared by content.</summary>
+    public bool HasContentOf(StoredEntry other) =>
+        (Version, Key, Kind, Expires, BoundTo) == (other.Version, other.Key, other.Kind, other.Expires, other.BoundTo)
+        && Value.Span.SequenceEqual(other.Value.Span) && Unknown.Span.SequenceEqual(other.Unknown.Span);
 }
 
 /// <summary>One change of one entry.</summary>

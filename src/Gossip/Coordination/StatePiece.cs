@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+using Gossip.Wire;
+
+namespace Gossip.Coordination;
+
+/// <summary>One of the pieces in which a large <see cref="CoordinationState"/> is sent and stored. The last piece has the rest, and no entries.</summary>
+/// <param name="Written">Entries to write.</param>
+/// <param name="Removed">The keys of entries to remove.</param>
+/// <param name="Rest">All of the state except its entries. Empty in all other pieces.</param>
+/// <param name="Bytes">With the rest, the size that the entries must have by then. It shows a piece that is missing, or a wrong basis.</param>
+[WireMessage(RefusesUnknown = true)]
+internal readonly partial record struct StatePiece(
+    [Field(1)] ImmutableArray<StoredEntry> Written,
+    [Field(2)] ImmutableArray<RemovedEntry> Removed,
+    [Field(3, IsOptional = true, Schema = nameof(SavedCoordination))] ReadOnlyMemory<byte> Rest = default,
+    [Field(4)] int Bytes = 0)
+{
+    /// <summary>The size at which a piece is complete. Encoding or applying it takes a few milliseconds, for which votes can wait.</summary>
+    private const int UsualBytes = 256 * 1024;
+
+    /// <inheritdoc cref="Agreement.IRegisterState.PiecesSince"/>
+    public static IEnumerable<byte[]> Between(CoordinationState basis, CoordinationState state, int pieceBytes = UsualBytes)
+    {
+        if (ReferenceEquals(basis, state))
+        {
+            yield break;
+        }
+
+        var (written, removed, bytes) = (ImmutableArray.CreateBuilder<StoredEntry>(), ImmutableArray.CreateBuilder<RemovedEntry>(), 0);
+        foreach (var (key, entry) in state.Store.Entries.EditsSince(basis.Store.Entries))
+        {
+            if (entry is null)
+            {
+                removed.Add(new RemovedEntry(key));
+            }
+            else
+            {
+                written.Add(entry);
+            }
+
+            bytes += entry is null ? CoordinationLimits.Overhead + key.Length : StoreEntries.SizeOf(entry);
+            if (bytes >= pieceBytes)
+            {
+                yield return Drain();
+            }
+        }
+
+        if (bytes > 0)
+        {
+            yield return Drain();
+        }
+
+        var rest = WireEncoding.Encode(state, SavedCoordination.WriteRest, state.Locks.Bytes + state.Store.Log.Bytes + CoordinationLimits.Overhead);
+        yield return WireEncoding.Encode(new StatePiece([], [], rest, state.Store.Bytes), Write, rest.Length + CoordinationLimits.Overhead);
+
+        byte[] Drain()
+        {
+            var piece = WireEncoding.Encode(new StatePiece(written.DrainToImmutable(), removed.DrainToImmutable()), Write, bytes);
+            bytes = 0;
+            return piece;
+        }
+    }
+
+    /// <inheritdoc cref="Agreement.IRegisterState.WithPiece"/>
+    public CoordinationState? ApplyTo(CoordinationState state)
+    {
+        EntryEdit[] edits = [.. Written.Select(static put => new EntryEdit(put.Key, put)), .. Removed.Select(static gone => new EntryEdit(gone.Key, null))];
+        if (state.Store.Load(edits) is not { } store)
+        {
+            return null;
+        }
+
+        return Rest.IsEmpty ? state with { Store = store, IsLarge = false }
+            : store.Bytes == Bytes && SavedCoordination.TryRead(Rest.Span, out var saved) && saved.Restore(store) is { } whole
+            ? whole with { IsLarge = true, LocalLeaseTime = state.LocalLeaseTime }
+            : null;
+    }
+}
+
+/// <summary>An entry that a <see cref="StatePiece"/> removes.</summary>
+[WireMessage(RefusesUnknown = true)]
+internal readonly partial record struct RemovedEntry([Field(1, MaxBytes = CoordinationLimits.MaxNameBytes)] string Key);
