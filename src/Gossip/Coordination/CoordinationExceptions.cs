@@ -8,12 +8,12 @@ public sealed class CoordinationUnavailableException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public CoordinationUnavailableException(string message, bool mayHaveHappened)
-        : base(message) => MayHaveHappened = mayHaveHappened;
+        : base(message) => Data[nameof(MayHaveHappened)] = mayHaveHappened;
 
     /// <summary>
     /// Whether the operation may have taken effect, or may still do so. False for reads, and for operations that will certainly never be applied.
     /// </summary>
-    public bool MayHaveHappened { get; }
+    public bool MayHaveHappened => Data[nameof(MayHaveHappened)] is not false; // Orleans passes Data to a grain's caller, but no fields
 }
 
 /// <summary>Thrown when this node no longer holds the lock.</summary>

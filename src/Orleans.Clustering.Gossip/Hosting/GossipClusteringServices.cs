@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Serialization.Serializers;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -17,6 +18,7 @@ internal static class GossipClusteringServices
         }
 
         services.AddGossipNode();
+        services.Insert(0, ServiceDescriptor.Singleton<IGeneralizedCodec, GossipExceptionCodec>()); // Orleans uses the first codec that accepts a type
         services.AddSingleton(static provider => new GossipSilos(provider.GetRequiredService<GossipNode>()));
 
         // The host's configuration of GossipOptions is applied first, so that GossipClusteringOptions can override it. Code that resolves

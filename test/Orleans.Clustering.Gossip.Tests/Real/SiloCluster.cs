@@ -59,6 +59,10 @@ internal sealed class SiloCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts one silo, which does not wait for the other seeds.</summary>
+    public static Task<SiloCluster> StartAloneAsync(Action<ISiloBuilder> configureSilo, Action<IClientBuilder>? configureClient = null) =>
+        StartAsync(1, configureSilo, static options => options.Table!.Founding = TableFounding.Single, configureClient);
+
     public T Service<T>(SiloHandle silo)
         where T : notnull => Test.GetSiloServiceProvider(silo.SiloAddress).GetRequiredService<T>();
 
