@@ -10,9 +10,18 @@ internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
     public async Task<ReminderTableData> ReadRows(GrainId grainId) =>
         new((await ListAsync(ReminderRow.PrefixOf(grainId)).ConfigureAwait(false)).Where(reminder => reminder.GrainId == grainId));
 
-    public async Task<ReminderTableData> ReadRows(uint begin, uint end) =>
-        new((await ListAsync(ReminderRow.PrefixOf(begin, end)).ConfigureAwait(false)).Where(reminder =>
-            ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
+    /// <summary>Lists one prefix after the other, because Orleans already asks for all of a silo's ranges at once.</summary>
+    public async Task<ReminderTableData> ReadRows(uint begin, uint end)
+    {
+        List<ReminderEntry> reminders = [];
+        foreach (var prefix in ReminderRow.PrefixesOf(begin, end))
+        {
+            reminders.AddRange(
+                (await ListAsync(prefix).ConfigureAwait(false)).Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
+        }
+
+        return new(reminders);
+    }
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
         await TranslateErrorsAsync(store.Entries.GetAsync(ReminderRow.KeyOf(grainId, reminderName))).ConfigureAwait(false) is { } entry
@@ -45,7 +54,7 @@ internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
             .Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null)
             .OfType<ReminderEntry>();
 
-    /// <summary>Converts store errors to Orleans' <c>ReminderException</c>, because Orleans can pass that type unchanged to a grain on another silo.</summary>
+    /// <summary>Converts store errors to Orleans' <c>ReminderException</c>, which grains catch whatever the provider is.</summary>
     private static async Task<T> TranslateErrorsAsync<T>(Task<T> call)
     {
         try

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Numerics;
 using Gossip;
 
 namespace Orleans.Clustering.Gossip;
@@ -14,17 +15,37 @@ internal static class ReminderRow
     public const string KeyPrefix = $"{SiloStore.KeyPrefix}reminders/";
 
     private const int HashDigits = 8;
+    private const int DigitBits = 4;
+    private const long Ring = 1L << (HashDigits * DigitBits);
+
+    /// <summary>The least number of blocks in a range. More blocks mean more requests, and fewer rows of other silos.</summary>
+    private const int BlocksPerRange = 8;
 
     public static string KeyOf(GrainId grain, string name) => $"{PrefixOf(grain)}{Uri.EscapeDataString(name)}/{grain}";
 
     /// <summary>Gets the key prefix of a grain's reminders. The few other grains with the same hash share it.</summary>
     public static string PrefixOf(GrainId grain) => $"{KeyPrefix}{FormatHash(grain.GetUniformHashCode())}/";
 
-    /// <summary>Gets the longest prefix common to all keys whose hash is between begin and end.</summary>
-    public static string PrefixOf(uint begin, uint end)
+    /// <summary>
+    /// Gets key prefixes that cover the hashes in (begin, end], and do not overlap. They cover at most a quarter more than the range, and are fewer than 50.
+    /// </summary>
+    public static IEnumerable<string> PrefixesOf(uint begin, uint end)
     {
-        var digits = FormatHash(begin);
-        return begin < end ? KeyPrefix + digits[..digits.AsSpan().CommonPrefixLength(FormatHash(end))] : KeyPrefix;
+        // Positions count on past the end of the ring. Both ends are rounded outwards to a block of hashes that share a prefix.
+        var length = begin == end ? Ring : unchecked(end - begin);
+        var block = 1L << (BitOperations.Log2((ulong)length / BlocksPerRange) / DigitBits * DigitBits);
+        var (next, stop) = ((begin + 1L) / block * block, (begin + length + block) / block * block);
+        if (stop - next >= Ring)
+        {
+            (next, stop) = (0, Ring);
+        }
+
+        while (next < stop)
+        {
+            var freeDigits = Math.Min(BitOperations.TrailingZeroCount(next), BitOperations.Log2((ulong)(stop - next))) / DigitBits;
+            yield return KeyPrefix + FormatHash(unchecked((uint)next))[..^freeDigits];
+            next += 1L << (freeDigits * DigitBits);
+        }
     }
 
     /// <summary>Whether the hash is in (begin, end]. The range wraps around when begin is not less than end.</summary>
