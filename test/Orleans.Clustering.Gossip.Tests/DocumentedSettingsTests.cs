@@ -66,11 +66,12 @@ public sealed partial class DocumentedSettingsTests
         using var host = builder.Build();
 
         Assert.Empty(GossipOptionsValidator.Check(host.Services.GetRequiredService<IOptions<GossipOptions>>().Value));
-        foreach (var validator in host.Services.GetServices<IConfigurationValidator>().Where(static one => one is GrainStorageSectionCheck or ReminderOptionsValidator))
+        foreach (var validator in host.Services.GetServices<IConfigurationValidator>().OfType<ReminderOptionsValidator>())
         {
             validator.ValidateConfiguration();
         }
 
+        host.Services.GetService<IStartupValidator>()?.Validate();
         Assert.Empty(warnings.Lines);
         Assert.Equal(isSilo && json.Contains(nameof(ClusterOptions.ClusterId), StringComparison.Ordinal), host.Services.GetService<IOptions<ClusterOptions>>()?.Value is { ClusterId: Cluster, ServiceId: Cluster });
     }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Clustering.Gossip;
 using Orleans.Providers;
+using Orleans.Storage;
 
 [assembly: RegisterProvider("Gossip", "GrainStorage", "Silo", typeof(GossipGrainStorageProviderBuilder))]
 [assembly: RegisterProvider("Gossip", "Reminders", "Silo", typeof(GossipRemindersProviderBuilder))]
@@ -13,8 +14,30 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Adds grain storage for each section <c>Orleans:GrainStorage:NAME</c> with <c>ProviderType = Gossip</c>.</summary>
 internal sealed class GossipGrainStorageProviderBuilder : IProviderBuilder<ISiloBuilder>
 {
-    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.AddGossipGrainStorage(name!).Services
-        .AddSingleton<IConfigurationValidator>(services => new GrainStorageSectionCheck(configurationSection, services.GetService<ILoggerFactory>));
+    private const string SerializerKey = "SerializerKey"; // as in Orleans' own providers
+
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        builder.AddGossipGrainStorage(name!).Services.AddOptions<GossipGrainStorageOptions>(name).Configure<IServiceProvider>((options, services) =>
+            GossipConfiguration.Bind(options.GetType(), configurationSection, services.GetService<ILoggerFactory>, reader =>
+            {
+                reader.MarkKnown(GossipProviderBuilder.ProviderType);
+                reader.MarkKnown(GossipProviderBuilder.ServiceKey);
+                if (reader.MarkKnown(SerializerKey) is not { } key)
+                {
+                    return;
+                }
+
+                if (services.GetKeyedService<IGrainStorageSerializer>(key) is { } serializer)
+                {
+                    options.GrainStorageSerializer = serializer;
+                }
+                else
+                {
+                    reader.Failures.Add(
+                        $"{configurationSection.Path}:{SerializerKey} is '{key}', but no serializer has that key. "
+                        + $"Register one with AddKeyedSingleton<{nameof(IGrainStorageSerializer)}, ...>(\"{key}\").");
+                }
+            }));
 }
 
 /// <summary>Adds reminders for the section <c>Orleans:Reminders</c> with <c>ProviderType = Gossip</c>.</summary>

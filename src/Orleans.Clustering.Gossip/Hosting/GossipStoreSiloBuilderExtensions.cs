@@ -1,9 +1,11 @@
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
 using Orleans.LeaseProviders;
 using Orleans.Runtime.Hosting;
+using Orleans.Storage;
 
 namespace Orleans.Hosting;
 
@@ -46,6 +48,31 @@ public static class GossipStoreSiloBuilderExtensions
         ArgumentException.ThrowIfNullOrEmpty(name);
         builder.Services.TryAddSingleton<SiloStore>();
         builder.Services.AddGrainStorage(name, static (services, storage) => ActivatorUtilities.CreateInstance<GossipGrainStorage>(services, storage));
+        builder.Services.AddOptions<GossipGrainStorageOptions>(name).ValidateOnStart();
+        builder.Services.TryAddEnumerable(ServiceDescriptor.Transient<
+            IPostConfigureOptions<GossipGrainStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<GossipGrainStorageOptions>>());
+        return builder;
+    }
+
+    /// <inheritdoc cref="AddGossipGrainStorage(ISiloBuilder, string)"/>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="name">The name of the storage, such as <c>PubSubStore</c>.</param>
+    /// <param name="configure">Sets the storage's options.</param>
+    public static ISiloBuilder AddGossipGrainStorage(this ISiloBuilder builder, string name, Action<GossipGrainStorageOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        builder.AddGossipGrainStorage(name).Services.Configure(name, configure);
+        return builder;
+    }
+
+    /// <inheritdoc cref="AddGossipGrainStorage(ISiloBuilder, string)"/>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="name">The name of the storage, such as <c>PubSubStore</c>.</param>
+    /// <param name="configure">Configures the storage's options, for example from injected services.</param>
+    public static ISiloBuilder AddGossipGrainStorage(this ISiloBuilder builder, string name, Action<OptionsBuilder<GossipGrainStorageOptions>> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        configure(builder.AddGossipGrainStorage(name).Services.AddOptions<GossipGrainStorageOptions>(name));
         return builder;
     }
 

@@ -20,6 +20,8 @@ internal sealed class SiloStore(IServiceProvider services)
 
     public GossipStore Entries => _silo.Node.Store;
 
+    public bool IsLarge { get; }
+
     public SiloAddress? Silo => _silo.Silo;
 
     /// <summary>

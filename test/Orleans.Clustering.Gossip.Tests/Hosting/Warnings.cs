@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -5,7 +6,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>Keeps what a host logs as a warning or worse.</summary>
 internal sealed class Warnings : ILoggerProvider, ILogger
 {
-    public List<string> Lines { get; } = [];
+    public ConcurrentQueue<string> Lines { get; } = [];
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -18,7 +19,7 @@ internal sealed class Warnings : ILoggerProvider, ILogger
     {
         if (IsEnabled(logLevel))
         {
-            Lines.Add(formatter(state, exception));
+            Lines.Enqueue(formatter(state, exception));
         }
     }
 

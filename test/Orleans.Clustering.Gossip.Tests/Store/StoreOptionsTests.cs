@@ -48,7 +48,6 @@ public sealed class StoreOptionsTests
         Assert.False(host.Services.GetRequiredService<IOptions<GossipReminderOptions>>().Value.AcceptLoss);
         Assert.IsType<GossipReminderTable>(host.Services.GetRequiredService<IReminderTable>());
         Assert.IsType<GossipGrainStorage>(host.Services.GetRequiredKeyedService<IGrainStorage>("PubSubStore"));
-        host.Services.GetServices<IConfigurationValidator>().OfType<GrainStorageSectionCheck>().Single().ValidateConfiguration();
         Assert.Empty(log.Lines);
     }
 
@@ -91,8 +90,35 @@ public sealed class StoreOptionsTests
             (Provider, "Gossip"),
             ("Orleans:GrainStorage:PubSubStore:ProviderType", "Gossip"),
             ("Orleans:GrainStorage:PubSubStore:Table", "states"));
-        host.Services.GetServices<IConfigurationValidator>().OfType<GrainStorageSectionCheck>().Single().ValidateConfiguration();
+        host.Services.GetRequiredService<IStartupValidator>().Validate();
         Assert.Contains("Orleans:GrainStorage:PubSubStore:Table is not an option", Assert.Single(log.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Serializer_is_chosen_by_code_by_its_key_or_by_the_name_of_the_storage()
+    {
+        var (byCode, byKey, byName) = (new StateFormatTests.Scrambler(null!), new StateFormatTests.Scrambler(null!), new StateFormatTests.Scrambler(null!));
+        using var host = Host(
+            silo => silo.AddGossipGrainStorage("code", options => options.GrainStorageSerializer = byCode)
+                .AddGossipGrainStorage("builder", storage => storage.Configure(options => options.GrainStorageSerializer = byCode))
+                .AddGossipGrainStorage("named").AddGossipGrainStorage("plain")
+                .Services.AddKeyedSingleton<IGrainStorageSerializer>("secret", byKey).AddKeyedSingleton<IGrainStorageSerializer>("named", byName),
+            (Provider, "Gossip"),
+            ("Orleans:GrainStorage:key:ProviderType", "Gossip"),
+            ("Orleans:GrainStorage:key:SerializerKey", "secret"));
+
+        string[] names = ["code", "builder", "key", "named", "plain"];
+        Assert.Equal(
+            [byCode, byCode, byKey, byName, host.Services.GetRequiredService<IGrainStorageSerializer>()],
+            names.Select(name => host.Services.GetRequiredService<IOptionsMonitor<GossipGrainStorageOptions>>().Get(name).GrainStorageSerializer));
+    }
+
+    [Fact]
+    public void Key_without_a_serializer_stops_the_start()
+    {
+        using var host = Host((Provider, "Gossip"), ("Orleans:GrainStorage:carts:ProviderType", "Gossip"), ("Orleans:GrainStorage:carts:SerializerKey", "secret"));
+        var error = Assert.Throws<OptionsValidationException>(host.Services.GetRequiredService<IStartupValidator>().Validate);
+        Assert.Contains("Orleans:GrainStorage:carts:SerializerKey is 'secret'", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
