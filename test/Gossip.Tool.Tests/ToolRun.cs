@@ -19,9 +19,13 @@ internal sealed class ToolRun
     private readonly Printed _error = new();
     private readonly Task<int> _run;
 
-    public ToolRun(string[] arguments, string input = "", int? width = null)
+    public ToolRun(string[] arguments, string input = "", int? width = null, Stream? pipe = null)
     {
-        var terminal = new Terminal(new StringReader(input), TextWriter.Synchronized(_output), TextWriter.Synchronized(_error), width);
+        var terminal = new Terminal(new StringReader(input), TextWriter.Synchronized(_output), TextWriter.Synchronized(_error), width)
+        {
+            OpenBinaryInput = pipe is null ? null : () => pipe,
+            OpenBinaryOutput = pipe is null ? null : () => pipe,
+        };
         _run = Task.Run(() => GossipCommand.RunAsync(arguments, terminal, _interrupts, cancellationToken: TestContext.Current.CancellationToken));
     }
 

@@ -13,9 +13,17 @@ internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter 
     /// <summary>Whether a person types the input, so that a prompt makes sense.</summary>
     public bool IsInteractive { get; init; }
 
+    /// <summary>Opens standard input as bytes. Null if it is a terminal.</summary>
+    public Func<Stream>? OpenBinaryInput { get; init; }
+
+    /// <summary>Opens standard output as bytes. Null if it is a terminal, which would take some bytes for control codes.</summary>
+    public Func<Stream>? OpenBinaryOutput { get; init; }
+
     public static Terminal FromConsole() => new(
         Console.In, Console.Out, Console.Error, Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : DefaultWidth)
     {
         IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
+        OpenBinaryInput = Console.IsInputRedirected ? Console.OpenStandardInput : null,
+        OpenBinaryOutput = Console.IsOutputRedirected ? Console.OpenStandardOutput : null,
     };
 }

@@ -13,9 +13,9 @@ internal static class StoreVerb
         new("VALUE", static entry => Convert.ToString(entry.Value, CultureInfo.InvariantCulture)),
     ];
 
-    public static Command Create() => new Verb("store", "Read and change the key-value store of the cluster.")
+    public static Command Create() => new Verb("store", "Read, change and back up the key-value store of the cluster.")
     {
-        Get(), Set(), Delete(), Increment(), List(), Watch(),
+        Get(), Set(), Delete(), Increment(), List(), Watch(), BackupVerbs.Export(), BackupVerbs.Import(), BackupVerbs.Verify(),
     };
 
     private static Verb Get()

@@ -31,7 +31,7 @@ internal abstract partial record CoordinationChange
     /// Sets <see cref="Floor"/> if this operation can be the first one applied to a register. Other client operations need an existing lease, so they cannot be
     /// first. The floor is set even if this node knows an existing register, because that register may since have been replaced by a new one.
     /// </summary>
-    public CoordinationChange WithFloor(long floor) => this is OpenLease or WriteStore ? this with { Floor = floor } : this;
+    public CoordinationChange WithFloor(long floor) => this is OpenLease or WriteStore or RaiseVersion ? this with { Floor = floor } : this;
 }
 
 /// <summary>Opens a node's lease. When the lease ends, the node loses all its locks.</summary>
@@ -136,6 +136,17 @@ internal sealed record RestoreState([Field(18, Schema = nameof(SavedCoordination
     internal static bool TryReadState(ReadOnlySpan<byte> bytes, out CoordinationState? state) => CoordinationFormat.TryReadState(bytes, out state);
 
     internal static void WriteState(ref WireWriter writer, int field, CoordinationState state) => writer.Bytes(field, CoordinationFormat.Encode(state));
+}
+
+/// <summary>
+/// Raises the version above that of a backup, and at least to the <see cref="CoordinationChange.Floor"/>. The floor covers the fencing tokens that the
+/// backup's cluster issued after the backup.
+/// </summary>
+/// <param name="Above">The version of the backup. It has the limit of the floor, so half of the range always remains.</param>
+[WireKind(27)]
+internal sealed record RaiseVersion([Field(3, Max = MaxNumber)] long Above) : CoordinationChange
+{
+    public bool IsWellFormed() => Above < MaxNumber / 2;
 }
 
 /// <summary>The sharing rules of a lock.</summary>

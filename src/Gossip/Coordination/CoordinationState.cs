@@ -138,6 +138,7 @@ internal sealed record CoordinationState : IRegisterState
             RequestLock request => baseState.Request(request),
             ReleaseLock release => baseState.Release(release),
             WriteStore write => baseState.Write(write),
+            RaiseVersion raise => (Math.Max(raise.Above + 1, raise.Floor) is var first && first > Version ? StartAtVersion(first) : this).WithResult(),
             AdvanceTime time => baseState.Advance(time).WithResult(),
             RestoreState restore =>
                 Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),

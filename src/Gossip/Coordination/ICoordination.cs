@@ -21,6 +21,9 @@ internal interface ICoordination
     /// <exception cref="LockTermsException">Other requests for this lock allow a different number of holders.</exception>
     ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken);
 
+    /// <summary>Raises the version above that of a backup; see <see cref="RaiseVersion"/>. Returns false if the coordinator is too old to do that.</summary>
+    ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken);
+
     /// <summary>Reads the state of all locks and the store. The result includes every change that completed before the call.</summary>
     ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken);
 

@@ -13,6 +13,9 @@ internal sealed class MemoryCoordination
 
     public CoordinationState State { get; private set; } = CoordinationState.Empty;
 
+    /// <summary>Selects the operations that the voters cannot decode, as if they had an older version.</summary>
+    public Func<CoordinationChange, bool>? IsUnknown { get; set; }
+
     public MemoryNode AddNode() => new(this, new NodeInstance(new NodeId(new UInt128(0, ++_nodes)), 1));
 
     public CoordinationResult Apply(CoordinationChange change)
@@ -21,7 +24,7 @@ internal sealed class MemoryCoordination
         CoordinationResult? result;
         lock (_gate)
         {
-            State = (CoordinationState)State.Apply(OperationFormat.Encode(change), out var bytes);
+            State = (CoordinationState)State.Apply(IsUnknown?.Invoke(change) == true ? [] : OperationFormat.Encode(change), out var bytes);
             _ = OperationFormat.TryReadResult(bytes.Span, out result);
             (changed, _changed) = (_changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         }
@@ -133,6 +136,9 @@ internal sealed class MemoryNode : ICoordination
             await changed.WaitAsync(cancellationToken);
         }
     }
+
+    public ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken) =>
+        new(_cluster.Apply(new RaiseVersion(above)).Outcome == CoordinationOutcome.Done);
 
     private void Open() => _lease = _cluster.Apply(new OpenLease(_self, CoordinationLimits.DefaultLeaseTime, $"{_self}")).Number;
 

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Samples;
 public sealed class PlainSampleTests
 {
     [Theory]
+    [InlineData("Backup")]
     [InlineData("Basic")]
     [InlineData("Events")]
     [InlineData("Groups")]

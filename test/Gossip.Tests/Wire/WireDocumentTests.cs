@@ -69,6 +69,9 @@ public class WireDocumentTests
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", DirectoryStore.Encode([random.Record()])),
+            ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),
+            ("BackupHeader", WireEncoding.Encode(new BackupHeader(1, 2, 3, "a"), BackupHeader.Write)),
+            ("BackupBlock", WireEncoding.Encode(new BackupBlock([new("a", PayloadKind.Text, new byte[1], new(1), new byte[1])], new byte[1]), BackupBlock.Write)),
             ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
             ("Interests", InterestFormat.Encode(new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) }).Encoded.ToArray()),
             ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1) }.Encode().ToArray()),

@@ -38,7 +38,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
         (CoordinationState)(await Agreement.ReadAsync(_operationTimeout, cancellationToken).ConfigureAwait(false)).State;
 
-    public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
+    public async ValueTask<CoordinationResult> WriteAsync(CoordinationChange write, CancellationToken cancellationToken)
     {
         var answer = await Agreement.ChangeAsync(Encode(write), _operationTimeout, cancellationToken).ConfigureAwait(false);
         if (!OperationFormat.TryReadResult(answer.Span, out var result))

@@ -176,6 +176,12 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         }
     }
 
+    public async ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken)
+    {
+        var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
+        return (await host.WriteAsync(new RaiseVersion(above), cancellationToken).ConfigureAwait(false)).Outcome == CoordinationOutcome.Done;
+    }
+
     /// <summary>Gets the register's host on this node. Returns null if the register does not exist.</summary>
     public ValueTask<CoordinationHost?> FindHostAsync(CancellationToken cancellationToken) => GetHostAsync(createIfMissing: false, cancellationToken);
 

@@ -101,6 +101,25 @@ public sealed class GossipStore : IGossipStore
         }
     }
 
+    /// <inheritdoc/>
+    public async Task<StoreBackup> ExportAsync(Stream destination, string prefix = "", CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        _ = prefix is "" ? prefix : CoordinationLimitException.ValidateName(prefix, "the prefix");
+        var coordination = await _source(cancellationToken).ConfigureAwait(false);
+        using var writer = new BackupWriter(destination, cancellationToken);
+        return await writer.WriteAsync(coordination.ListAsync(prefix, cancellationToken), prefix, _node.TimeProvider.GetUtcNow()).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public Task<StoreBackup> ImportAsync(Stream source, ImportOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        options ??= new ImportOptions();
+        ArgumentNullException.ThrowIfNull(options.Prefix, nameof(options));
+        return new StoreImport(this, _source, options, cancellationToken).RunAsync(source, _node.TimeProvider.GetUtcNow());
+    }
+
     private StoreTransaction CreateTransaction() => new(_types);
 
     private StoreEntry? ToPublicEntry(StoredEntry? entry) => entry is null ? null : new StoreEntry(entry, _types);

@@ -1,3 +1,5 @@
+using Gossip.Coordination;
+
 namespace Gossip;
 
 /// <summary>
@@ -123,6 +125,30 @@ public interface IGossipStore
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="after"/> is negative.</exception>
     IAsyncEnumerable<StoreChange> WatchAsync(string prefix = "", long after = 0, CancellationToken cancellationToken = default);
+
+    /// <summary>Writes a backup: one consistent snapshot of the entries, with their encodings and remaining times to live. Other writes go on.</summary>
+    /// <remarks>Entries that are bound to a lock, and Orleans' leases, are left out, because they belong to running processes.</remarks>
+    /// <param name="destination">The stream, which need not seek and stays open. After a failure it holds a cut backup, which no import accepts.</param>
+    /// <param name="prefix">The key prefix, such as <c>config/</c>. Default: empty, for all entries.</param>
+    /// <param name="cancellationToken">Cancels the export.</param>
+    /// <returns>The description of the backup.</returns>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
+    /// <exception cref="CoordinationLimitException">The prefix is longer than a key can be.</exception>
+    Task<StoreBackup> ExportAsync(Stream destination, string prefix = "", CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Restores a backup into this cluster, whatever its name. The whole backup is checked before anything changes. Afterwards, the restored entries' versions
+    /// and all new fencing tokens are above those that the backup knew. Entries that the backup lacks stay.
+    /// </summary>
+    /// <remarks>The entries are written in many transactions. An import that fails or is cancelled among them says so, and can be repeated.</remarks>
+    /// <param name="source">The backup, from the stream's position to its end. A stream that cannot seek is copied to a temporary file. It stays open.</param>
+    /// <param name="options">A prefix, and whether to replace existing entries. Default: all entries, and none is replaced.</param>
+    /// <param name="cancellationToken">Cancels the import.</param>
+    /// <returns>The description of the restored part of the backup.</returns>
+    /// <exception cref="StoreBackupException">The backup is damaged or too new, a key exists with another value, or the import was interrupted.</exception>
+    /// <exception cref="CoordinationLimitException">The backup does not fit in the store.</exception>
+    /// <inheritdoc cref="GetAsync" path="/exception"/>
+    Task<StoreBackup> ImportAsync(Stream source, ImportOptions? options = null, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Shorter forms of the methods of <see cref="IGossipStore"/>. They call the interface, so they also work on a mock.</summary>
@@ -150,4 +176,15 @@ public static class GossipStoreExtensions
     /// <inheritdoc cref="IGossipStore.WatchAsync"/>
     public static IAsyncEnumerable<StoreChange> WatchAsync(this IGossipStore store, string prefix, CancellationToken cancellationToken) =>
         store.WatchAsync(prefix, after: 0, cancellationToken);
+
+    /// <summary>Writes a backup to a file. The file gets its name only when it is complete and on the disk, and then replaces any file of that name.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="path">The file. Its directory must exist. Except on Windows, only its owner can read it.</param>
+    /// <param name="prefix">The key prefix, such as <c>config/</c>. Default: empty, for all entries.</param>
+    /// <param name="cancellationToken">Cancels the export.</param>
+    /// <inheritdoc cref="IGossipStore.ExportAsync"/>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    public static Task<StoreBackup> ExportToFileAsync(
+        this IGossipStore store, string path, string prefix = "", CancellationToken cancellationToken = default) =>
+        BackupFiles.ReplaceAsync(path, file => store.ExportAsync(file, prefix, cancellationToken));
 }

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Gossip.Tool;
+
+/// <summary>The commands of <c>gossip store</c> that write, restore and check backups.</summary>
+internal static class BackupVerbs
+{
+    private const string StandardStream = "-";
+
+    public static Verb Export()
+    {
+        var (file, prefix) = (FileArgument("output"), Prefix());
+        return new Verb(
+            "export",
+            "Write a backup: one snapshot of the store.",
+            RunAsync,
+            "gossip store export shop.backup",
+            "gossip store export reminders.backup --prefix orleans/reminders/")
+        {
+            file, prefix,
+        };
+
+        async Task<int> RunAsync(Call call)
+        {
+            await using var output = call.Get(file) == StandardStream ? OpenStandard(call, call.Terminal.OpenBinaryOutput, "output") : null;
+            var store = (await call.JoinForTableAsync()).Store;
+            if (output is null)
+            {
+                var backup = await store.ExportToFileAsync(call.Get(file), call.Get(prefix) ?? "", call.Token);
+                call.Output.Line(backup, Describe("exported", backup));
+            }
+            else
+            {
+                call.Output.Hint(Describe("exported", await store.ExportAsync(output, call.Get(prefix) ?? "", call.Token)));
+            }
+
+            return ExitCode.Success;
+        }
+    }
+
+    public static Verb Import()
+    {
+        var (file, prefix) = (FileArgument("input"), Prefix());
+        var overwrite = new Option<bool>("--overwrite") { Description = "Replace keys that exist with another value. Default: import nothing in that case" };
+        return new Verb(
+            "import", "Check a backup, and then restore it.", RunAsync, "gossip store import shop.backup", "gossip store import shop.backup --overwrite")
+        {
+            file, prefix, overwrite,
+        };
+
+        async Task<int> RunAsync(Call call)
+        {
+            await using var input = OpenInput(call, call.Get(file));
+            var store = (await call.JoinForTableAsync()).Store;
+            try
+            {
+                var backup = await store.ImportAsync(input, new() { Prefix = call.Get(prefix) ?? "", Overwrite = call.Get(overwrite) }, call.Token);
+                call.Output.Line(backup, Describe("imported", backup));
+                return ExitCode.Success;
+            }
+            catch (OperationCanceledException) when (call.Token.IsCancellationRequested)
+            {
+                throw new ToolException(
+                    ExitCode.Interrupted, "The import was interrupted, so the store may hold only a part of the backup. Repeat the command to complete it.");
+            }
+        }
+    }
+
+    public static Verb Verify()
+    {
+        var file = FileArgument("input");
+        return new Verb("verify", "Check that a backup is intact. This needs no cluster.", RunAsync, "gossip store verify shop.backup")
+        {
+            file,
+        };
+
+        async Task<int> RunAsync(Call call)
+        {
+            await using var input = OpenInput(call, call.Get(file));
+            var backup = await StoreBackup.VerifyAsync(input, call.Token);
+            call.Output.Line(backup, Describe("verified", backup));
+            return ExitCode.Success;
+        }
+    }
+
+    private static Argument<string> FileArgument(string direction) => new("FILE") { Description = $"The backup, or - for standard {direction}" };
+
+    private static Option<string> Prefix() => new("--prefix") { Description = "Only the keys that start with this prefix", HelpName = "PREFIX" };
+
+    private static Stream OpenInput(Call call, string file) =>
+        file == StandardStream ? OpenStandard(call, call.Terminal.OpenBinaryInput, "input") : File.OpenRead(file);
+
+    private static Stream OpenStandard(Call call, Func<Stream>? open, string direction) =>
+        call.Invocation.Shell is not null ? throw new ToolException(ExitCode.Usage, $"The shell uses standard {direction} itself. Name a file.")
+        : open?.Invoke() ?? throw new ToolException(ExitCode.Usage, $"Standard {direction} is a terminal, and a backup is binary. Name a file, or use a pipe.");
+
+    private static string Describe(string action, StoreBackup backup) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{action} {backup.Count} {(backup.Count == 1 ? "entry" : "entries")} ({backup.Size} bytes) of version {backup.Version}, from {backup.Time:u}");
+}

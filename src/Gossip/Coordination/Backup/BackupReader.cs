@@ -1,0 +1,109 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using Gossip.Agreement;
+
+namespace Gossip.Coordination;
+
+/// <summary>Reads a backup once, and checks it on the way. It holds one frame at a time.</summary>
+/// <param name="source">The backup, from the stream's position to its end.</param>
+/// <param name="copy">A stream that receives all bytes that were read, or null.</param>
+/// <param name="cancellationToken">Cancels the reading.</param>
+internal sealed class BackupReader(Stream source, Stream? copy, CancellationToken cancellationToken) : IDisposable
+{
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private byte[] _buffer = new byte[LogFrame.HeaderSize];
+    private long _position;
+    private long _frames;
+
+    /// <summary>Reads the whole backup. The entries of a block have passed the check of their frame, but not yet that of the whole backup.</summary>
+    /// <param name="onBlock">Gets the entries of each block, or null.</param>
+    /// <exception cref="StoreBackupException">The backup is damaged, or has a newer format.</exception>
+    public async Task<StoreBackup> ReadAsync(Func<ImmutableArray<BackupEntry>, ValueTask>? onBlock = null)
+    {
+        var header = await ReadHeaderAsync().ConfigureAwait(false);
+        var (lastKey, count, size) = ("", 0, 0L);
+        while (true)
+        {
+            var (start, checksum) = (_position, _hash.GetCurrentHash());
+            if (!BackupBlock.TryRead((await ReadFrameAsync().ConfigureAwait(false)).Span, out var block))
+            {
+                throw Damaged($"the frame at byte {start} is malformed");
+            }
+
+            if (block.Entries.IsEmpty)
+            {
+                return !block.Checksum.Span.SequenceEqual(checksum) ? throw Damaged("its checksum does not match its content")
+                    : await source.ReadAsync(_buffer, cancellationToken).ConfigureAwait(false) > 0 ? throw Damaged($"other data follows at byte {_position}")
+                    : new StoreBackup(header.Version, DateTimeOffset.FromUnixTimeMilliseconds(header.UnixMilliseconds), header.Prefix, count, size);
+            }
+
+            foreach (var entry in block.Entries)
+            {
+                if (string.CompareOrdinal(entry.Key, lastKey) <= 0 || !entry.Key.StartsWith(header.Prefix, StringComparison.Ordinal))
+                {
+                    throw Damaged($"the frame at byte {start} has a key that is out of order, or lacks the prefix");
+                }
+
+                (lastKey, count, size) = (entry.Key, count + 1, size + entry.Size);
+            }
+
+            await (onBlock?.Invoke(block.Entries) ?? default).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose() => _hash.Dispose();
+
+    private static StoreBackupException Damaged(string reason) =>
+        new(StoreBackupFailure.Damaged, $"The backup is damaged: {reason}. Use another copy of it, or an earlier backup.");
+
+    private async Task<BackupHeader> ReadHeaderAsync()
+    {
+        await FillAsync(0, BackupFormat.Signature.Length).ConfigureAwait(false);
+        if (!_buffer.AsSpan().StartsWith(BackupFormat.Signature))
+        {
+            throw new StoreBackupException(
+                StoreBackupFailure.Damaged, "The data lacks the signature of a backup. If it is compressed or encrypted, undo that first.");
+        }
+
+        return !BackupHeader.TryRead((await ReadFrameAsync().ConfigureAwait(false)).Span, out var header) || header.Format <= 0
+            ? throw Damaged("its header is malformed")
+            : header.Format > BackupFormat.Number
+                ? throw new StoreBackupException(
+                    StoreBackupFailure.Unsupported,
+                    $"The backup has format {header.Format}, but this version of the library reads only format {BackupFormat.Number}. Use a newer version.")
+            : header;
+    }
+
+    /// <summary>Returns the payload of the next frame. It is valid until the next read.</summary>
+    private async ValueTask<ReadOnlyMemory<byte>> ReadFrameAsync()
+    {
+        var start = _position;
+        await FillAsync(0, LogFrame.HeaderSize).ConfigureAwait(false);
+        var length = BinaryPrimitives.ReadInt32LittleEndian(_buffer);
+        if (length is < 0 or > BackupFormat.MaxFrameBytes || _position + length > BackupFormat.MaxFileBytes)
+        {
+            throw Damaged($"the frame at byte {start} has an impossible length");
+        }
+
+        Array.Resize(ref _buffer, Math.Max(_buffer.Length, LogFrame.HeaderSize + length));
+        await FillAsync(LogFrame.HeaderSize, length).ConfigureAwait(false);
+        return LogFrame.TryRead(_buffer, out var sequence, out _) && sequence == _frames++
+            ? _buffer.AsMemory(LogFrame.HeaderSize, length)
+            : throw Damaged($"the frame at byte {start} has a wrong checksum or number");
+    }
+
+    private async ValueTask FillAsync(int offset, int count)
+    {
+        var bytes = _buffer.AsMemory(offset, count);
+        var read = await source.ReadAtLeastAsync(bytes, count, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
+        _position += read;
+        if (read < count)
+        {
+            throw Damaged($"it is cut off after {_position} bytes");
+        }
+
+        _hash.AppendData(bytes.Span);
+        await (copy?.WriteAsync(bytes, cancellationToken) ?? default).ConfigureAwait(false);
+    }
+}

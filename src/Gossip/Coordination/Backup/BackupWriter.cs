@@ -1,0 +1,75 @@
+using System.Security.Cryptography;
+using Gossip.Agreement;
+using Gossip.Wire;
+
+namespace Gossip.Coordination;
+
+/// <summary>Writes a snapshot of the store as a backup, while its pages arrive.</summary>
+internal sealed class BackupWriter(Stream destination, CancellationToken cancellationToken) : IDisposable
+{
+    /// <summary>The keys of Orleans' leases. A restored lease has no holder, and could replace a running silo's lease with a shorter one.</summary>
+    private const string LeasePrefix = "orleans/leases/";
+
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly List<BackupEntry> _block = [];
+    private int _blockBytes;
+    private long _frames;
+
+    /// <summary>Writes the whole backup. Without its last frame, which only a complete list of pages gets, no reader accepts it.</summary>
+    public async Task<StoreBackup> WriteAsync(IAsyncEnumerable<StorePage> pages, string prefix, DateTimeOffset now)
+    {
+        var (version, time, count, size) = (0L, Math.Max(0, now.ToUnixTimeMilliseconds()), 0, 0L);
+        await foreach (var page in pages.ConfigureAwait(false))
+        {
+            if (_frames == 0)
+            {
+                version = page.Version;
+                await WriteBytesAsync(BackupFormat.Signature.ToArray()).ConfigureAwait(false);
+                await WriteFrameAsync(new BackupHeader(BackupFormat.Number, version, time, prefix), BackupHeader.Write).ConfigureAwait(false);
+            }
+
+            foreach (var stored in page.Entries.Where(static entry => entry.BoundTo == 0 && !entry.Key.StartsWith(LeasePrefix, StringComparison.Ordinal)))
+            {
+                var entry = new BackupEntry(stored.Key, stored.Kind, stored.Value, GetTimeToLive(stored, page.Clock), stored.Unknown);
+                var entrySize = entry.Size;
+                if (_block.Count == CoordinationLimits.MaxEdits || _blockBytes + entrySize > BackupFormat.BlockBytes)
+                {
+                    await WriteBlockAsync().ConfigureAwait(false);
+                }
+
+                _block.Add(entry);
+                (_blockBytes, count, size) = (_blockBytes + entrySize, count + 1, size + entrySize);
+            }
+        }
+
+        await WriteBlockAsync().ConfigureAwait(false);
+        await WriteFrameAsync(new BackupBlock([], _hash.GetCurrentHash()), BackupBlock.Write).ConfigureAwait(false);
+        await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
+        return new StoreBackup(version, DateTimeOffset.FromUnixTimeMilliseconds(time), prefix, count, size);
+    }
+
+    public void Dispose() => _hash.Dispose();
+
+    /// <summary>The committed clock lags behind, so the time is never too short. An entry that is due keeps one tick, because zero means no expiry.</summary>
+    private static TimeSpan GetTimeToLive(StoredEntry entry, TimeSpan clock) =>
+        entry.Expires > TimeSpan.Zero ? TimeSpan.FromTicks(Math.Clamp((entry.Expires - clock).Ticks, 1, GossipStore.MaxTimeToLive.Ticks)) : TimeSpan.Zero;
+
+    private async ValueTask WriteBlockAsync()
+    {
+        if (_block.Count > 0)
+        {
+            await WriteFrameAsync(new BackupBlock([.. _block]), BackupBlock.Write).ConfigureAwait(false);
+            _block.Clear();
+            _blockBytes = 0;
+        }
+    }
+
+    private ValueTask WriteFrameAsync<T>(T message, WireBody<T> write) =>
+        WriteBytesAsync(LogFrame.Encode(_frames++, WireEncoding.Encode(message, write, _blockBytes)));
+
+    private ValueTask WriteBytesAsync(byte[] bytes)
+    {
+        _hash.AppendData(bytes);
+        return destination.WriteAsync(bytes, cancellationToken);
+    }
+}

@@ -1,0 +1,115 @@
+using System.Collections.Immutable;
+using Gossip.Primitives;
+
+namespace Gossip.Coordination;
+
+/// <summary>One import. It reads the backup three times: to verify it, to compare it with the store, and to write it. Only the last changes it.</summary>
+internal sealed class StoreImport(GossipStore store, CoordinationSource source, ImportOptions options, CancellationToken cancellationToken)
+{
+    /// <summary>The number of transactions under way. They share rounds and flushes. More would only wait, and use up their timeout.</summary>
+    private const int Window = 4;
+
+    private readonly Queue<Task> _writes = [];
+
+    public async Task<StoreBackup> RunAsync(Stream stream, DateTimeOffset now)
+    {
+        using var copy = stream.CanSeek ? null : BackupFiles.CreateTemporary();
+        var file = copy ?? stream;
+        var start = file.Position;
+        using var verifier = new BackupReader(stream, copy, cancellationToken);
+        var backup = await verifier.ReadAsync().ConfigureAwait(false);
+
+        // No clock starts a store above this limit. It rises faster than any store's version, so a store that imports a backup can import its own ones too.
+        if ((ulong)backup.Version > HybridTimestamp.ToMicros(DateTimeOffset.MaxValue) + HybridTimestamp.ToMicros(now))
+        {
+            throw new StoreBackupException(
+                StoreBackupFailure.Damaged, $"The backup claims the version {backup.Version}, which no store reaches. Use a backup that an export wrote.");
+        }
+
+        var coordination = await source(cancellationToken).ConfigureAwait(false);
+        var prefix = backup.Prefix.StartsWith(options.Prefix, StringComparison.Ordinal) ? backup.Prefix : options.Prefix;
+        var pages = coordination.ListAsync(prefix, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        var plan = new ImportPlan(pages, backup, options.Overwrite);
+        await using (pages.ConfigureAwait(false))
+        {
+            await ReadAgainAsync(file, start, backup, entries => PlanAsync(plan, entries)).ConfigureAwait(false);
+        }
+
+        await RaiseVersionAsync(coordination, backup.Version).ConfigureAwait(false);
+        await WriteAllAsync(() => ReadAgainAsync(file, start, backup, entries => WriteAsync(plan, entries))).ConfigureAwait(false);
+        return backup with { Prefix = prefix, Count = plan.Count, Size = plan.Size };
+    }
+
+    private static async ValueTask PlanAsync(ImportPlan plan, ImmutableArray<BackupEntry> entries)
+    {
+        var trial = new StoreTransaction(); // checks the limits of values and transactions
+        foreach (var entry in entries)
+        {
+            await plan.AddAsync(entry).ConfigureAwait(false);
+            trial.Set(entry.Key, new MessagePayload(entry.Kind, entry.Value));
+        }
+
+        _ = trial.Build();
+    }
+
+    private async Task ReadAgainAsync(Stream file, long start, StoreBackup backup, Func<ImmutableArray<BackupEntry>, ValueTask> onBlock)
+    {
+        file.Position = start;
+        using var reader = new BackupReader(file, copy: null, cancellationToken);
+        var again = await reader.ReadAsync(entries => onBlock(entries.RemoveAll(entry => !entry.Key.StartsWith(options.Prefix, StringComparison.Ordinal))))
+            .ConfigureAwait(false);
+        if (again != backup)
+        {
+            throw new StoreBackupException(StoreBackupFailure.Damaged, "The backup changed during the import. Import a file that no program writes to.");
+        }
+    }
+
+    private async Task RaiseVersionAsync(ICoordination coordination, long above)
+    {
+        // An older coordinator cannot raise the version. An empty write shows whether it must: that write starts a new store at the current time.
+        if (!await coordination.TryRaiseVersionAsync(above, cancellationToken).ConfigureAwait(false)
+            && (await coordination.WriteAsync(new WriteStore([], []), cancellationToken).ConfigureAwait(false)).Version <= above)
+        {
+            throw new CoordinationUnavailableException(
+                "The store's version is not above that of the backup, and the nodes that keep the store (the voters) cannot raise it. Nothing was imported. "
+                + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
+        }
+    }
+
+    /// <summary>Runs the writes, and adds to any failure that the store now holds a part of the backup.</summary>
+    private async Task WriteAllAsync(Func<Task> startWrites)
+    {
+        const string incomplete = "The import is incomplete: the store may hold only a part of the backup. Repeat the import to complete it.";
+        try
+        {
+            await startWrites().ConfigureAwait(false);
+            await Task.WhenAll(_writes).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            await Task.WhenAll(_writes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw e is OperationCanceledException
+                ? new OperationCanceledException(incomplete, e, cancellationToken)
+                : new StoreBackupException(StoreBackupFailure.Interrupted, $"{incomplete} {e.Message}", e);
+        }
+    }
+
+    private async ValueTask WriteAsync(ImportPlan plan, ImmutableArray<BackupEntry> entries)
+    {
+        var missing = entries.Select(entry => (Entry: entry, Options: plan.Take(entry))).Where(static write => write.Options is not null).ToList();
+        if (missing.Count > 0)
+        {
+            await (_writes.Count == Window ? _writes.Dequeue() : Task.CompletedTask).ConfigureAwait(false);
+            _writes.Enqueue(CommitAsync(changes =>
+                missing.ForEach(write => changes.Set(write.Entry.Key, new MessagePayload(write.Entry.Kind, write.Entry.Value), write.Options))));
+        }
+    }
+
+    private async Task CommitAsync(Action<StoreTransaction> build)
+    {
+        if (!await store.CommitAsync(build, cancellationToken).ConfigureAwait(false))
+        {
+            throw new StoreBackupException(StoreBackupFailure.KeyExists, "Another writer has changed a key of the backup since the import began.");
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using Xunit;
+
+namespace Gossip.Tool.Tests;
+
+public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster>, IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gossip-tool-backup-");
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task File_is_exported_verified_and_imported()
+    {
+        var (path, store) = (Path.Combine(_folder.FullName, "store.backup"), cluster.First.Store);
+        await store.CommitAsync(static changes => changes.Set("file/a", "old").Set("file/b", "old").Set("other", "old"), Token);
+
+        Assert.Equal(2, (await cluster.ReadAsync("store", "export", path, "--prefix", "file/")).GetProperty("count").GetInt32());
+        Assert.StartsWith("verified 2 entries", (await new ToolRun(["store", "verify", path]).EndAsync()).Output, StringComparison.Ordinal);
+        await store.CommitAsync(static changes => changes.Set("file/a", "new").Set("file/b", "new"), Token);
+        var refused = await cluster.RunAsync("store", "import", path);
+        await cluster.ReadAsync("store", "import", path, "--overwrite", "--prefix", "file/a");
+
+        Assert.Equal(ExitCode.Failed, refused.ExitCode);
+        Assert.Contains("--overwrite", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(["old", "new"], (await store.ListAsync("file/", Token)).Select(static entry => entry.ReadText()));
+    }
+
+    [Fact]
+    public async Task Pipe_carries_only_the_bytes_of_the_backup()
+    {
+        byte[] value = [.. Enumerable.Range(0, 256).Select(static number => (byte)number)];
+        await cluster.First.Store.SetAsync("pipe", value, Token);
+        using var pipe = new MemoryStream();
+
+        var exported = await RunAsync(pipe, "export", "-", "--prefix", "pipe", "--json");
+        await cluster.First.Store.DeleteAsync("pipe", Token);
+        var cut = await RunAsync(new MemoryStream(pipe.ToArray()[..^1]), "verify", "-");
+        var imported = await RunAsync(new MemoryStream(pipe.ToArray()), "import", "-");
+
+        Assert.Equal((ExitCode.Success, "", ExitCode.Failed, ExitCode.Success), (exported.ExitCode, exported.Output, cut.ExitCode, imported.ExitCode));
+        Assert.Equal(value, await cluster.First.Store.GetAsync<byte[]>("pipe", Token));
+    }
+
+    [Theory]
+    [InlineData("export")]
+    [InlineData("import")]
+    [InlineData("verify")]
+    public async Task Terminal_is_refused(string verb)
+    {
+        var result = await RunAsync(pipe: null, verb, "-");
+
+        Assert.Equal((ExitCode.Usage, ""), (result.ExitCode, result.Output));
+        Assert.Contains("is a terminal", result.Error, StringComparison.Ordinal);
+    }
+
+    private Task<ToolResult> RunAsync(Stream? pipe, params string[] arguments) => new ToolRun(["store", .. cluster.Place, .. arguments], pipe: pipe).EndAsync();
+}
