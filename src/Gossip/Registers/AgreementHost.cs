@@ -37,13 +37,14 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         var outbox = new AgreementOutbox();
         _directory = new PeerDirectory(role.Facts);
         _links = new AgreementLinks(node, setup.Self, setup.Format, role);
-        _engine = new AgreementEngine(setup, Acceptor.Restore(setup.Acceptor, store.Recovered), outbox);
+        _engine = new AgreementEngine(setup, store.Recovered ?? new Acceptor(setup.Acceptor), outbox);
         _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider);
         _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
         Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
         Calls = new RegisterCalls(role, _engine, Pump);
         Succession = new SuccessionWaiters(Pump, ReadView);
+        store.BackgroundFailed = () => Pump.Post((_, _) => _writer.Repair());
         metrics.Add(this);
     }
 

@@ -18,7 +18,7 @@ internal sealed class StoreWriter : IAsyncDisposable
 
     /// <summary>
     /// How long writes may keep failing before the node stops voting. Short failures are tolerated because, on Windows, a virus scanner can briefly prevent the
-    /// replacement of a file. A failed flush is reported at once, because it is a sign of a failing disk.
+    /// replacement of a file. A failed flush is reported at once, because it is a sign of a failing disk. So is a failed checkpoint in the background.
     /// </summary>
     private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(1);
 
@@ -69,8 +69,11 @@ internal sealed class StoreWriter : IAsyncDisposable
     public void MarkOutdated()
     {
         _areRepliesStopped = true;
-        Enqueue(new Write(null, null, () => { }, IsOutdatedMark: true));
+        Enqueue(new Write(null, null, () => { }, WriteKind.OutdatedMark));
     }
+
+    /// <summary>Handles a write that failed in the background like any failed write. Must not be called concurrently with <see cref="Append"/>.</summary>
+    public void Repair() => Enqueue(new Write(null, null, () => { }, WriteKind.Repair));
 
     public async ValueTask DisposeAsync()
     {
@@ -135,7 +138,11 @@ internal sealed class StoreWriter : IAsyncDisposable
 
         foreach (var write in batch)
         {
-            if (write.IsOutdatedMark)
+            if (write.Kind == WriteKind.Repair && !_areRepliesStopped)
+            {
+                await RetryAsync(_store.RepairAsync).ConfigureAwait(false);
+            }
+            else if (write.Kind == WriteKind.OutdatedMark)
             {
                 await RetryAsync(() =>
                 {
@@ -164,7 +171,7 @@ internal sealed class StoreWriter : IAsyncDisposable
             }
             catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
             {
-                if (!isReported && (e.InnerException is DiskFlushException || _scheduler.Time.Since(startedAt) >= FailureTimeout))
+                if (!isReported && (e.InnerException is DiskFlushException or CheckpointException || _scheduler.Time.Since(startedAt) >= FailureTimeout))
                 {
                     isReported = true;
                     _onConditionChanged(new DiskCondition(e, IsPermanent: false));
@@ -183,10 +190,17 @@ internal sealed class StoreWriter : IAsyncDisposable
     /// <param name="Record">The record to write first, or null.</param>
     /// <param name="Checkpoint">The acceptor's complete state, including that record.</param>
     /// <param name="OnDurable">The action to run once the write is durable.</param>
-    /// <param name="IsOutdatedMark">
-    /// Whether this write marks the store as outdated, instead of running the action. The mark is written even after replies have stopped.
-    /// </param>
-    private readonly record struct Write(AcceptorRecord? Record, CheckpointRecord? Checkpoint, Action OnDurable, bool IsOutdatedMark = false);
+    /// <param name="Kind">What to do once the record is durable.</param>
+    private readonly record struct Write(AcceptorRecord? Record, CheckpointRecord? Checkpoint, Action OnDurable, WriteKind Kind = WriteKind.Reply);
+
+    private enum WriteKind
+    {
+        Reply,
+
+        /// <summary>Marks the store as outdated. The mark is written even after replies have stopped.</summary>
+        OutdatedMark,
+        Repair,
+    }
 }
 
 /// <summary>Whether a store can be written.</summary>

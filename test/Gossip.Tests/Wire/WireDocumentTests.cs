@@ -26,7 +26,7 @@ public class WireDocumentTests
     {
         var (store, token) = (Guid.Parse("a0a1a2a3a4a5a6a7a8a9aaabacadaeaf"), Guid.Parse("b0b1b2b3b4b5b6b7b8b9babbbcbdbebf"));
         var node = NodeId.Read(Convert.FromHexString("000102030405060708090a0b0c0d0e0f"));
-        var identity = new StoreIdentity(StoreIdentity.CurrentVersion, store, node, OpenCount: 2, IsOutdated: false, token, new("orders", "eu", "web-1"));
+        var identity = new StoreIdentity(StoreIdentity.SmallVersion, store, node, OpenCount: 2, IsOutdated: false, token, new("orders", "eu", "web-1"));
 
         Assert.Equal(Convert.ToHexStringLower(LogFrame.Encode(0, identity.Encode())), Convert.ToHexStringLower(WireDocument.Dump("Identity")));
     }
@@ -72,6 +72,8 @@ public class WireDocumentTests
             ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),
             ("BackupHeader", WireEncoding.Encode(new BackupHeader(1, 2, 3, "a"), BackupHeader.Write)),
             ("BackupBlock", WireEncoding.Encode(new BackupBlock([new("a", PayloadKind.Text, new byte[1], new(1), new byte[1])], new byte[1]), BackupBlock.Write)),
+            .. from record in Hostile.LogReaderFuzzTests.Records() from frame in record select ("LogRecords", frame),
+            ("FileList", new FileList(new(1, 2, 3), [new(4, 5, 6)]).Encode()),
             ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
             ("Interests", InterestFormat.Encode(new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) }).Encoded.ToArray()),
             ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1) }.Encode().ToArray()),

@@ -48,4 +48,8 @@ internal sealed record CheckpointRecord(
     [Field(5)] RegisterValue? Value,
     [Field(8)] RegisterValue? PreviousValue = null,
     [Field(9, When = nameof(CheckpointRecord.PreviousValue))] Ballot PreviousBallot = default,
-    [Inline] LeaveRecord? FollowedRegister = null) : AcceptorRecord;
+    [Inline] LeaveRecord? FollowedRegister = null) : AcceptorRecord
+{
+    /// <summary>The state of a new acceptor.</summary>
+    public static CheckpointRecord Empty { get; } = new(default, default, default, default, null);
+}

@@ -1,51 +1,55 @@
+using System.Runtime.ExceptionServices;
+using Gossip.Primitives;
 using Gossip.Wire;
-using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Agreement;
 
 /// <summary>
 /// Stores the state of an acceptor (a voter) in a directory, as a checkpoint and a log of later records. Records are durable once the log is flushed. When the
-/// log grows large, a new checkpoint replaces it. The checkpoint is written to a temporary file that is then renamed, so a crash leaves either the old state or
-/// the new one.
+/// log is as large as the checkpoint, a new checkpoint replaces both, so the cost of a write does not grow with the state. A small checkpoint is written at
+/// once. In a directory that has held a large value, it is written in the background, while records go into the next log.
 /// </summary>
 internal sealed class DirectoryStore : IAcceptorStore
 {
-    /// <summary>The size of the log, in bytes, at which a checkpoint replaces it.</summary>
-    private const long CheckpointBytes = 1024 * 1024;
+    /// <summary>The least size of the log, in bytes, at which a checkpoint replaces it.</summary>
+    private const long MinLogBytes = 1024 * 1024;
 
-    private const int RecordField = 1;
+    /// <summary>By how much the logs may exceed their limit while a checkpoint is written. Further writes wait for it.</summary>
+    private const int MaxLogFactor = 2;
+
     private const int Overhead = 16;
 
-    /// <summary>
-    /// Zeros that extend the log beyond its last frame, so that the next frames do not change the size of the file. On ext4, that saves a third to a half of
-    /// the time of a flush. Recovery removes the zeros, as it would remove an incomplete frame.
-    /// </summary>
-    private static readonly byte[] Reserve = new byte[64 * 1024];
-
     private readonly StoreDirectory _directory;
-    private readonly long _checkpointBytes;
-    private SafeFileHandle _log;
-    private long _logBytes;
-    private long _fileBytes;
-    private long _logNumber;
-    private long _sequence;
+    private readonly RecordFormat _format;
+    private readonly CheckpointWriter _checkpoints;
+    private readonly long _minLogBytes;
+    private LogFile _log;
+    private FileList? _files; // null in a directory of version 1
+    private long _checkpointBytes;
+    private CheckpointRecord _durable; // what the files lead to
     private bool _mustReplaceLog;
 
-    private DirectoryStore(StoreDirectory directory, StoreContents contents, long checkpointBytes)
+    private DirectoryStore(StoreDirectory directory, RecordFormat format, StoreContents contents, long minLogBytes)
     {
-        _directory = directory;
-        _checkpointBytes = checkpointBytes;
+        (_directory, _format, _minLogBytes) = (directory, format, minLogBytes);
+        _checkpoints = new CheckpointWriter(directory, format);
         Id = directory.Identity.Store;
-        (Recovered, _logNumber, _logBytes, _sequence) = contents;
+        (Recovered, _files, _checkpointBytes, var log, var sequence) = contents;
+        _durable = Recovered?.CreateCheckpoint() ?? CheckpointRecord.Empty;
         directory.IncrementOpenCount();
-        _log = directory.OpenLog(_logNumber);
+        _log = new LogFile(directory, directory.OpenLog(log.Number), log, sequence);
     }
 
     public Guid Id { get; }
 
     public bool IsDurable => true;
 
-    public IReadOnlyList<AcceptorRecord> Recovered { get; }
+    public Acceptor? Recovered { get; }
+
+    public Action? BackgroundFailed { get; set; }
+
+    /// <summary>Runs a checkpoint. Votes may have to wait for it, so it never depends on the thread pool.</summary>
+    public Action<Action> RunInBackground { get; set; } = static action => Workers.Queue(new WorkItem(action));
 
     /// <summary>The number of times that this store was opened, including this time.</summary>
     public long OpenCount => _directory.Identity.OpenCount;
@@ -53,28 +57,42 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <summary>Whether new files survive a power failure on this file system.</summary>
     public bool IsSafeFromPowerLoss => _directory.CanFlush;
 
+    /// <summary>The size of the logs since the checkpoint.</summary>
+    private long LogBytes => (_files?.LogBytes ?? 0) + _log.Bytes;
+
+    /// <summary>The size of the logs at which the next checkpoint begins.</summary>
+    private long LogLimit => Math.Max(_minLogBytes, _checkpointBytes);
+
     /// <summary>Opens the store in a directory, or creates it.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="node">The node that owns the directory.</param>
     /// <param name="newId">The identity for a new store.</param>
     /// <param name="values">Decodes the stored values.</param>
-    /// <param name="checkpointBytes">The size of the log, in bytes, at which a checkpoint replaces it.</param>
+    /// <param name="minLogBytes">The least size of the log, in bytes, at which a checkpoint replaces it.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
     /// <param name="openToken">
     /// A random value that identifies this opening of the store. See <see cref="StoreIdentity.OpenToken"/>. Default: <paramref name="newId"/>.
     /// </param>
+    /// <param name="frameBytes">See <see cref="RecordFormat.FrameBytes"/>.</param>
+    /// <param name="beforeStep">See <see cref="StoreDirectory.BeforeStep"/>.</param>
     /// <exception cref="TableStoreException">The directory cannot be used. The message names the cause and what to do.</exception>
     public static DirectoryStore Open(
-        string path, NodeId node, Guid newId, ValueFormat values, long checkpointBytes = CheckpointBytes, StoreLabel? label = null, Guid? openToken = null)
+        string path,
+        NodeId node,
+        Guid newId,
+        ValueFormat values,
+        long minLogBytes = MinLogBytes,
+        StoreLabel? label = null,
+        Guid? openToken = null,
+        int frameBytes = RecordFormat.UsualFrameBytes,
+        Action<DiskStep>? beforeStep = null)
     {
         var directory = StoreDirectory.Open(path, node, newId, openToken ?? newId, label);
         try
         {
-            var contents = new StoreRecovery(directory, new RecordFormat(values)).Run();
-
-            // Replay the records as a check: individually valid records that do not follow from each other also count as damage.
-            _ = Acceptor.Restore(new AcceptorId(node, directory.Identity.Store), contents.Records);
-            return new DirectoryStore(directory, contents, checkpointBytes);
+            directory.BeforeStep = beforeStep;
+            var format = new RecordFormat(values, frameBytes);
+            return new DirectoryStore(directory, format, new StoreRecovery(directory, format, minLogBytes).Run(), minLogBytes);
         }
         catch (Exception e)
         {
@@ -97,17 +115,27 @@ internal sealed class DirectoryStore : IAcceptorStore
     {
         try
         {
-            if (!_mustReplaceLog)
+            if (_mustReplaceLog)
             {
-                Write(records);
+                _ = _checkpoints.CancelAsync();
             }
 
-            if (_mustReplaceLog || _logBytes >= _checkpointBytes)
+            if (_mustReplaceLog || _checkpoints.IsDone || LogBytes >= MaxLogFactor * LogLimit)
             {
-                ReplaceLog(checkpoint());
+                EndCheckpoint();
             }
 
-            _mustReplaceLog = false;
+            var state = checkpoint();
+            if (_mustReplaceLog || !TryWrite(records, state) || (_files is null && LogBytes >= LogLimit))
+            {
+                ReplaceLog(state);
+            }
+            else if (LogBytes >= LogLimit && !_checkpoints.HasBegun)
+            {
+                BeginCheckpoint(state);
+            }
+
+            (_durable, _mustReplaceLog) = (state, false);
             _directory.CheckOwner(); // fails if another process has taken over the directory, because that process may have missed these records
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -121,11 +149,15 @@ internal sealed class DirectoryStore : IAcceptorStore
         return ValueTask.CompletedTask;
     }
 
+    public ValueTask RepairAsync() => AppendAsync([], () => _durable, CancellationToken.None);
+
     /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
     public void MarkOutdated()
     {
         try
         {
+            _ = _checkpoints.CancelAsync();
+            _ = _checkpoints.End();
             _directory.CheckOwner();
             _directory.MarkOutdated();
         }
@@ -135,11 +167,11 @@ internal sealed class DirectoryStore : IAcceptorStore
         }
     }
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
+        await _checkpoints.CancelAsync().ConfigureAwait(false);
         _log.Dispose();
         _directory.Dispose();
-        return ValueTask.CompletedTask;
     }
 
     /// <summary>Encodes the records of one write.</summary>
@@ -152,44 +184,98 @@ internal sealed class DirectoryStore : IAcceptorStore
             {
                 foreach (var item in items)
                 {
-                    writer.Bytes(RecordField, item);
+                    writer.Bytes(RecordFormat.RecordField, item);
                 }
             },
             encoded.Sum(item => item.Length + Overhead));
     }
 
-    private void Write(IReadOnlyList<AcceptorRecord> records)
+    /// <summary>Appends records to the log. Returns false if they do not fit a directory of version 1, so that a checkpoint must take their place.</summary>
+    private bool TryWrite(IReadOnlyList<AcceptorRecord> records, CheckpointRecord state)
     {
-        var frame = LogFrame.Encode(_sequence, Encode(records));
-        var end = _logBytes + frame.Length;
-        if (end > _fileBytes)
+        var needsPieces = records.Any(LargeRecord.IsNeededFor) || records.Sum(static record => (long)RecordFormat.SizeHint(record)) > _format.FrameBytes;
+        if (_files is null
+            && (needsPieces || LargeRecord.IsNeededFor(state) || records.Any(static record => record is AcceptRecord { Value.State.IsLarge: true })))
         {
-            RandomAccess.Write(_log, Reserve, end);
-            _fileBytes = end + Reserve.Length;
+            return false;
         }
 
-        RandomAccess.Write(_log, frame, _logBytes);
-        _directory.Flush(_log);
-        _logBytes = end;
-        _sequence++;
+        if (needsPieces)
+        {
+            // The state after the records stands for all of them. It mostly differs little from the durable one, or not at all.
+            foreach (var frame in LargeRecord.Encode(state, _durable, _format))
+            {
+                _log.Append(frame);
+            }
+        }
+        else if (records.Count > 0)
+        {
+            _log.Append(Encode(records), reserves: true);
+        }
+
+        return true;
     }
 
-    private void ReplaceLog(CheckpointRecord checkpoint)
+    /// <summary>Writes a checkpoint and an empty log, and relies on none of the existing files.</summary>
+    private void ReplaceLog(CheckpointRecord state)
     {
-        _directory.CheckOwner(); // so that another process's checkpoint is not overwritten
-        var next = _logNumber + 1;
-        _directory.WriteLog(next, []);
-        _directory.WriteCheckpoint(next, _sequence, RecordFormat.Encode(checkpoint));
-        var log = _directory.OpenLog(next);
+        var next = CreateNextLog();
+        if (_files is not null || LargeRecord.IsNeededFor(state))
+        {
+            _files = _checkpoints.Write(state, next);
+            _checkpointBytes = _files.Checkpoint.Bytes;
+        }
+        else
+        {
+            var record = RecordFormat.Encode(state);
+            _directory.WriteCheckpoint(next.Number, next.Sequence, record);
+            _checkpointBytes = record.Length;
+        }
+
+        SwitchTo(next);
+        _directory.DeleteFiles((_, number) => number < next.Number);
+    }
+
+    private void BeginCheckpoint(CheckpointRecord state)
+    {
+        var (next, files) = (CreateNextLog(), _files!.With(_log.Written));
+        _directory.WriteCheckpoint(next.Number, next.Sequence, files.Encode());
+        SwitchTo(next);
+        _files = files;
+        _checkpoints.Begin(state, next, RunInBackground, BackgroundFailed);
+    }
+
+    private void EndCheckpoint()
+    {
+        var (files, error) = _checkpoints.End();
+        if (error is not null)
+        {
+            ExceptionDispatchInfo.Throw(error is IOException or UnauthorizedAccessException ? new CheckpointException(error) : error);
+        }
+
+        if (files is not null)
+        {
+            (_files, _checkpointBytes) = (files, files.Checkpoint.Bytes);
+        }
+    }
+
+    private StoredFile CreateNextLog()
+    {
+        _directory.CheckOwner(); // so that another process's files are not overwritten
+        var number = _log.Written.Number + 1;
+        while (_directory.Exists(StoreDirectory.CheckpointFile(number)))
+        {
+            number++; // after a failed attempt, the list may name that checkpoint
+        }
+
+        _directory.WriteLog(number, []);
+        return new StoredFile(number, _log.Sequence, 0);
+    }
+
+    private void SwitchTo(StoredFile next)
+    {
+        var log = new LogFile(_directory, _directory.OpenLog(next.Number), next, next.Sequence);
         _log.Dispose();
-        (_log, _logNumber, _logBytes, _fileBytes) = (log, next, 0, 0);
-        _directory.DeleteLogsBefore(next);
+        _log = log;
     }
 }
-
-/// <summary>The state that was recovered from a data directory.</summary>
-/// <param name="Records">The records in order: the checkpoint, followed by the records in the log.</param>
-/// <param name="LogNumber">The number of the current log.</param>
-/// <param name="LogBytes">The length in bytes of the intact part of that log.</param>
-/// <param name="Sequence">The sequence number for the next frame in the log.</param>
-internal sealed record StoreContents(IReadOnlyList<AcceptorRecord> Records, long LogNumber, long LogBytes, long Sequence);

@@ -9,8 +9,11 @@ internal interface IAcceptorStore : IAsyncDisposable
     /// <summary>Whether the store outlives the process.</summary>
     bool IsDurable { get; }
 
-    /// <summary>The records that the store contained when it was opened, in order.</summary>
-    IReadOnlyList<AcceptorRecord> Recovered { get; }
+    /// <summary>The acceptor that the stored records led to, for the engine to continue with. Null if the store was just created.</summary>
+    Acceptor? Recovered { get; }
+
+    /// <summary>Called on any thread when a write in the background has failed. The owner must then call <see cref="RepairAsync"/>.</summary>
+    Action? BackgroundFailed { get; set; }
 
     /// <summary>Writes records. They are durable when the call returns.</summary>
     /// <param name="records">The new records in order.</param>
@@ -21,6 +24,9 @@ internal interface IAcceptorStore : IAsyncDisposable
     /// with a checkpoint that contains the records. After any other failure, the store cannot be used any more.
     /// </exception>
     ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken);
+
+    /// <summary>Does what <see cref="AppendAsync"/> does without records: it throws the error of a write in the background, and its retry repairs it.</summary>
+    ValueTask RepairAsync();
 
     /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
     /// <exception cref="TableStoreException">The mark could not be written.</exception>

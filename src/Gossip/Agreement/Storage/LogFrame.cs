@@ -16,12 +16,20 @@ internal static class LogFrame
     public static byte[] Encode(long sequence, ReadOnlySpan<byte> payload)
     {
         var frame = new byte[HeaderSize + payload.Length];
-        BinaryPrimitives.WriteInt32LittleEndian(frame, payload.Length);
-        BinaryPrimitives.WriteInt64LittleEndian(frame.AsSpan(SequenceOffset), sequence);
+        WriteHeader(frame, sequence, payload);
         payload.CopyTo(frame.AsSpan(HeaderSize));
-        BinaryPrimitives.WriteUInt32LittleEndian(frame.AsSpan(ChecksumOffset), Checksum(frame));
         return frame;
     }
+
+    public static void WriteHeader(Span<byte> header, long sequence, ReadOnlySpan<byte> payload)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(header, payload.Length);
+        BinaryPrimitives.WriteInt64LittleEndian(header[SequenceOffset..], sequence);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[ChecksumOffset..], Checksum(header, payload));
+    }
+
+    /// <summary>Gets the size, with the header, of a frame at the start of the bytes, without validating the frame.</summary>
+    public static long PeekSize(ReadOnlySpan<byte> bytes) => HeaderSize + (long)BinaryPrimitives.ReadUInt32LittleEndian(bytes);
 
     /// <summary>Gets the sequence number of a frame at the start of the bytes, without validating the frame.</summary>
     public static long PeekSequence(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64LittleEndian(bytes[SequenceOffset..]);
@@ -43,7 +51,7 @@ internal static class LogFrame
         }
 
         var frame = bytes[..(HeaderSize + length)];
-        if (BinaryPrimitives.ReadUInt32LittleEndian(frame[ChecksumOffset..]) != Checksum(frame))
+        if (BinaryPrimitives.ReadUInt32LittleEndian(frame[ChecksumOffset..]) != Checksum(frame, frame[HeaderSize..]))
         {
             return false;
         }
@@ -54,9 +62,5 @@ internal static class LogFrame
     }
 
     /// <summary>Computes CRC-32C (Castagnoli 1993) over the frame, excluding the checksum field.</summary>
-    private static uint Checksum(ReadOnlySpan<byte> frame)
-    {
-        var crc = Crc32C.Append(0, frame[..ChecksumOffset]);
-        return Crc32C.Append(crc, frame[HeaderSize..]);
-    }
+    private static uint Checksum(ReadOnlySpan<byte> header, ReadOnlySpan<byte> payload) => Crc32C.Append(Crc32C.Append(0, header[..ChecksumOffset]), payload);
 }

@@ -2,64 +2,52 @@ using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
-/// <summary>Reads the records of a log, up to an incomplete frame that a crash left at the end. Pure (no I/O).</summary>
-internal static class LogReader
+/// <summary>Reads the records of a log, one frame at a time, up to an incomplete write that a crash left at the end.</summary>
+/// <param name="format">Decodes the records.</param>
+/// <param name="apply">Receives the records in order.</param>
+/// <param name="current">Gets the state that those records lead to.</param>
+internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> apply, Func<CheckpointRecord> current)
 {
-    private const int RecordField = 1;
+    private byte[] _frame = new byte[LogFrame.HeaderSize];
+    private LargeRecord? _large;
 
-    /// <summary>Adds the records of a log to a list.</summary>
-    /// <param name="log">The bytes of the log.</param>
+    /// <param name="log">The log, at its start.</param>
+    /// <param name="length">The number of bytes to read.</param>
     /// <param name="sequence">The sequence number of its first frame.</param>
-    /// <param name="format">Decodes the records.</param>
-    /// <param name="records">Receives the records.</param>
-    /// <returns>The length of the intact part, the next sequence number, and a description of any damage that no crash can cause.</returns>
-    public static (int Length, long Sequence, string? Damage) Read(ReadOnlySpan<byte> log, long sequence, RecordFormat format, List<AcceptorRecord> records)
+    public LogEnd Read(Stream log, long length, long sequence)
     {
-        var position = 0;
-        while (position < log.Length)
+        var end = new LogEnd(0, sequence, 0, sequence);
+        _large = null;
+        for (var position = 0L; position < length;)
         {
-            if (!LogFrame.TryRead(log[position..], out var found, out var payload) || found != sequence)
+            if (!LogFrame.TryRead(ReadFrame(log, length - position), out var found, out var payload) || found != sequence)
             {
-                var isTorn = !ContainsLaterFrame(log[(position + 1)..], sequence);
-                return (position, sequence, isTorn ? null : $"is damaged at byte {position}, but has valid records after it");
+                var isTorn = !ContainsLaterFrame(log, position + 1, length, sequence);
+                return isTorn ? end : end with { Damage = $"is damaged at byte {position}, but has valid records after it" };
             }
 
-            if (!TryReadRecords(payload, format, records))
+            if (!TryReadRecords(payload))
             {
-                return (position, sequence, $"has a record at byte {position} that cannot be read");
+                return end with { Damage = $"has a record at byte {position} that cannot be read" };
             }
 
             position += LogFrame.HeaderSize + payload.Length;
             sequence++;
+            end = _large is null ? new LogEnd(position, sequence, end.Bytes, end.Sequence) : end;
         }
 
-        return (position, sequence, null);
-    }
-
-    private static bool TryReadRecords(ReadOnlySpan<byte> payload, RecordFormat format, List<AcceptorRecord> records)
-    {
-        var reader = new WireReader(payload);
-        while (reader.Next())
-        {
-            if (reader.Field == RecordField)
-            {
-                if (!format.TryRead(reader.Bytes, out var record))
-                {
-                    return false;
-                }
-
-                records.Add(record);
-            }
-        }
-
-        return !reader.Malformed;
+        return end;
     }
 
     /// <summary>
     /// Whether a valid later frame follows a damaged one. If so, the damaged frame was once durable, so a crash cannot have caused the damage.
     /// </summary>
-    private static bool ContainsLaterFrame(ReadOnlySpan<byte> rest, long after)
+    private static bool ContainsLaterFrame(Stream log, long start, long end, long after)
     {
+        Span<byte> rest = new byte[Math.Min(end - start, Array.MaxLength)];
+        log.Position = start;
+        log.ReadExactly(rest);
+
         // A large value has many offsets at which the bytes look like a frame's length, and computing a checksum at each would take minutes. Hardly any of
         // these offsets also has a plausible sequence number, so check the sequence number first.
         var last = after + (rest.Length / LogFrame.HeaderSize) + 1;
@@ -73,4 +61,72 @@ internal static class LogReader
 
         return false;
     }
+
+    /// <summary>Reads as many bytes as the next frame's header names. Returns none if the log does not have that many.</summary>
+    private ReadOnlySpan<byte> ReadFrame(Stream log, long left)
+    {
+        if (left < LogFrame.HeaderSize)
+        {
+            return [];
+        }
+
+        log.ReadExactly(_frame.AsSpan(0, LogFrame.HeaderSize));
+        var size = LogFrame.PeekSize(_frame);
+        if (size > Math.Min(left, Array.MaxLength))
+        {
+            return [];
+        }
+
+        if (size > _frame.Length)
+        {
+            Array.Resize(ref _frame, (int)Math.Min(Math.Min(left, Array.MaxLength), size * 2)); // twice, because later frames can be a little longer
+        }
+
+        log.ReadExactly(_frame.AsSpan(LogFrame.HeaderSize, (int)size - LogFrame.HeaderSize));
+        return _frame.AsSpan(0, (int)size);
+    }
+
+    private bool TryReadRecords(ReadOnlySpan<byte> payload)
+    {
+        var reader = new WireReader(payload);
+        var isOutlineAllowed = _large is null; // a large record has its frames to itself, so that an incomplete one can be cut off
+        for (; reader.Next(); isOutlineAllowed = false)
+        {
+            if (_large is not null)
+            {
+                if (!_large.TryAdd(reader))
+                {
+                    return false;
+                }
+
+                if (_large.Complete is { } complete)
+                {
+                    _large = null;
+                    apply(complete);
+                }
+            }
+            else if (reader.Field == RecordFormat.RecordField && format.TryRead(reader.Bytes, out var record))
+            {
+                apply(record);
+            }
+            else if (reader.Field == LargeRecord.OutlineField && isOutlineAllowed && format.TryRead(reader.Bytes, out record) && record is CheckpointRecord all)
+            {
+                _large = new LargeRecord(all, current(), format.Empty);
+            }
+            else if (reader.Field <= LargeRecord.EndField)
+            {
+                return false;
+            }
+        }
+
+        return !reader.Malformed;
+    }
 }
+
+/// <summary>Where the complete writes of a log end.</summary>
+/// <param name="Bytes">The length of the intact part.</param>
+/// <param name="Sequence">The sequence number of the next frame.</param>
+/// <param name="LastStart">The position of the last complete write, which is the only one that may not have been flushed.</param>
+/// <param name="LastSequence">The sequence number of its first frame.</param>
+/// <param name="Damage">A description of damage that no crash can cause, or null.</param>
+internal readonly record struct LogEnd(long Bytes, long Sequence, long LastStart, long LastSequence, string? Damage = null);

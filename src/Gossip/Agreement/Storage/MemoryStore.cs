@@ -10,10 +10,14 @@ internal sealed class MemoryStore(Guid id) : IAcceptorStore
 
     public bool IsDurable => false;
 
-    public IReadOnlyList<AcceptorRecord> Recovered => [];
+    public Acceptor? Recovered => null;
+
+    public Action? BackgroundFailed { get; set; }
 
     public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken) =>
         ValueTask.CompletedTask;
+
+    public ValueTask RepairAsync() => ValueTask.CompletedTask;
 
     public void MarkOutdated()
     {

@@ -4,15 +4,17 @@ using Microsoft.Win32.SafeHandles;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Manages the files of an acceptor's store: the identity file, the lock file, one checkpoint, and the log of later records. To replace a file, this class
+/// Manages the files of an acceptor's store: the identity file, the lock file, checkpoints, and the logs of later records. To replace a file, this class
 /// writes and flushes a temporary file, renames it, and then flushes the directory. A crash therefore leaves either the old file or the new one.
 /// </summary>
 internal sealed class StoreDirectory : IDisposable
 {
     private const string IdentityName = "identity";
     private const string CheckpointName = "checkpoint";
+    private const string CheckpointPrefix = "checkpoint-";
     private const string LogPrefix = "log-";
     private const string TemporarySuffix = ".tmp";
+    private const int ReadBufferBytes = 64 * 1024;
 
     private readonly string _path;
     private readonly FileStream _lock;
@@ -23,6 +25,13 @@ internal sealed class StoreDirectory : IDisposable
 
     /// <summary>Whether the file system can flush both files and directories.</summary>
     public bool CanFlush { get; private set; } = true;
+
+    /// <summary>Called before each flush and each deletion. Tests crash or fail there.</summary>
+    public Action<DiskStep>? BeforeStep { get; set; }
+
+    public static string LogFile(long number) => string.Create(CultureInfo.InvariantCulture, $"{LogPrefix}{number}");
+
+    public static string CheckpointFile(long number) => string.Create(CultureInfo.InvariantCulture, $"{CheckpointPrefix}{number}");
 
     /// <summary>Opens or creates a directory, and locks it against other processes.</summary>
     /// <param name="path">The directory.</param>
@@ -76,7 +85,7 @@ internal sealed class StoreDirectory : IDisposable
     {
         try
         {
-            Replace(path, name, []);
+            Replace(path, name, [], beforeStep: null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -105,7 +114,9 @@ internal sealed class StoreDirectory : IDisposable
             throw Damaged(IdentityName, "was removed after the node opened it");
         }
 
-        if (!LogFrame.TryRead(bytes, out _, out var payload) || !StoreIdentity.TryRead(payload, out var found) || found != Identity)
+        // This process itself changes the version and the mark. The file has the change already if only the last flush of that attempt failed.
+        if (!LogFrame.TryRead(bytes, out _, out var payload) || !StoreIdentity.TryRead(payload, out var found)
+            || found with { Version = Identity.Version, IsOutdated = Identity.IsOutdated } != Identity)
         {
             throw DirectoryLock.InUse(_path);
         }
@@ -114,36 +125,81 @@ internal sealed class StoreDirectory : IDisposable
     /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
     public void MarkOutdated() => WriteIdentity(Identity with { IsOutdated = true });
 
+    public void SetVersion(int version)
+    {
+        if (Identity.Version != version)
+        {
+            WriteIdentity(Identity with { Version = version });
+        }
+    }
+
     public byte[]? ReadCheckpoint() => ReadIfExists(Path.Combine(_path, CheckpointName));
 
-    /// <summary>Writes a checkpoint that replaces all earlier records. The checkpoint names the log that will hold the later records.</summary>
+    /// <summary>Writes a checkpoint record, or a <see cref="FileList"/>, that replaces all earlier records. It names the log of the later ones.</summary>
     public void WriteCheckpoint(long log, long sequence, ReadOnlySpan<byte> record) =>
         Replace(CheckpointName, LogFrame.Encode(log, LogFrame.Encode(sequence, record)));
 
-    public byte[]? ReadLog(long number) => ReadIfExists(LogPath(number));
+    public bool Exists(string name) => File.Exists(Path.Combine(_path, name));
 
-    public SafeFileHandle OpenLog(long number) => File.OpenHandle(LogPath(number), FileMode.Open, FileAccess.ReadWrite, FileShare.Read);
+    /// <summary>Opens a file for reading, or returns null when there is none.</summary>
+    public FileStream? OpenRead(string name)
+    {
+        try
+        {
+            return new FileStream(Path.Combine(_path, name), FileMode.Open, FileAccess.Read, FileShare.Read, ReadBufferBytes, FileOptions.SequentialScan);
+        }
+        catch (FileNotFoundException)
+        {
+            return null;
+        }
+    }
 
-    /// <summary>Flushes an open log.</summary>
-    public void Flush(SafeFileHandle log) => CanFlush &= DiskFlush.FlushFile(log);
+    public SafeFileHandle OpenLog(long number) => File.OpenHandle(Path.Combine(_path, LogFile(number)), FileMode.Open, FileAccess.ReadWrite, FileShare.Read);
+
+    /// <summary>Creates a file that no checkpoint names yet. A leftover is deleted first, so that neither its name nor its bytes are used again.</summary>
+    public SafeFileHandle CreateFile(string name)
+    {
+        File.Delete(Path.Combine(_path, name));
+        return File.OpenHandle(Path.Combine(_path, name), FileMode.CreateNew, FileAccess.Write, FileShare.Read);
+    }
+
+    /// <summary>Flushes an open file.</summary>
+    public void Flush(SafeFileHandle file)
+    {
+        BeforeStep?.Invoke(DiskStep.FlushFile);
+        CanFlush &= DiskFlush.FlushFile(file);
+    }
+
+    /// <summary>Makes the names of created files durable.</summary>
+    public void FlushNames()
+    {
+        BeforeStep?.Invoke(DiskStep.FlushDirectory);
+        CanFlush &= DiskFlush.FlushDirectory(_path);
+    }
 
     /// <summary>Creates or replaces a log.</summary>
-    public void WriteLog(long number, ReadOnlySpan<byte> bytes) => Replace(Path.GetFileName(LogPath(number)), bytes);
+    public void WriteLog(long number, ReadOnlySpan<byte> bytes) => Replace(LogFile(number), bytes);
 
-    /// <summary>Deletes the logs that a checkpoint replaced. A log that cannot be deleted is harmless.</summary>
-    public void DeleteLogsBefore(long number)
+    /// <summary>Deletes logs and numbered checkpoints. A file that cannot be deleted is harmless.</summary>
+    /// <param name="isUnused">Chooses the files, by whether one is a log, and by its number.</param>
+    public void DeleteFiles(Func<bool, long, bool> isUnused)
     {
-        foreach (var file in Directory.EnumerateFiles(_path, LogPrefix + "*"))
+        foreach (var prefix in (string[])[LogPrefix, CheckpointPrefix])
         {
-            if (long.TryParse(Path.GetFileName(file)[LogPrefix.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out var old) && old < number)
+            foreach (var file in Directory.GetFiles(_path, prefix + "*"))
             {
-                try
+                if (long.TryParse(Path.GetFileName(file)[prefix.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                    && isUnused(prefix == LogPrefix, number))
                 {
-                    File.Delete(file);
-                }
-                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-                {
-                    // Another process, such as a virus scanner on Windows, has the file open. The next checkpoint tries again.
+                    try
+                    {
+                        BeforeStep?.Invoke(DiskStep.Delete);
+                        File.Delete(file);
+                    }
+                    catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+                    {
+                        // Another process, such as a virus scanner on Windows, has the file open. The next checkpoint tries again.
+                    }
                 }
             }
         }
@@ -175,14 +231,14 @@ internal sealed class StoreDirectory : IDisposable
             throw Damaged(path, IdentityName, "cannot be read");
         }
 
-        return identity.Version <= StoreIdentity.CurrentVersion ? identity : throw new TableStoreException(
+        return identity.Version <= StoreIdentity.LargeVersion ? identity : throw new TableStoreException(
             TableStoreFailure.TooNew,
             $"The data directory '{path}' was written by a newer version of this library. Start that version, or give the node an empty directory.");
     }
 
     private static StoreIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId)
     {
-        var identity = ReadIdentity(path) ?? new StoreIdentity(StoreIdentity.CurrentVersion, newId, node, OpenCount: 0);
+        var identity = ReadIdentity(path) ?? new StoreIdentity(StoreIdentity.SmallVersion, newId, node, OpenCount: 0);
         if (identity.Node != node)
         {
             throw new TableStoreException(
@@ -223,19 +279,17 @@ internal sealed class StoreDirectory : IDisposable
         + "voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. "
         + "The node then gets the table from the other members.");
 
-    private string LogPath(long number) => Path.Combine(_path, string.Create(CultureInfo.InvariantCulture, $"{LogPrefix}{number}"));
-
     private void WriteIdentity(StoreIdentity identity)
     {
         Replace(IdentityName, LogFrame.Encode(0, identity.Encode()));
         Identity = identity;
     }
 
-    private void Replace(string name, ReadOnlySpan<byte> bytes) => CanFlush &= Replace(_path, name, bytes);
+    private void Replace(string name, ReadOnlySpan<byte> bytes) => CanFlush &= Replace(_path, name, bytes, BeforeStep);
 
     /// <summary>Writes the bytes and the name of a file anew, so that nothing depends on an earlier flush that may have failed.</summary>
     /// <returns>False if the file system cannot flush.</returns>
-    private static bool Replace(string path, string name, ReadOnlySpan<byte> bytes)
+    private static bool Replace(string path, string name, ReadOnlySpan<byte> bytes, Action<DiskStep>? beforeStep)
     {
         var file = Path.Combine(path, name);
         var temporary = file + TemporarySuffix;
@@ -243,10 +297,20 @@ internal sealed class StoreDirectory : IDisposable
         using (var handle = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
         {
             RandomAccess.Write(handle, bytes, 0);
+            beforeStep?.Invoke(DiskStep.FlushFile);
             canFlush = DiskFlush.FlushFile(handle);
         }
 
         File.Move(temporary, file, overwrite: true);
+        beforeStep?.Invoke(DiskStep.FlushDirectory);
         return DiskFlush.FlushDirectory(path) && canFlush;
     }
+}
+
+/// <summary>The steps between which a crash leaves different files.</summary>
+internal enum DiskStep
+{
+    FlushFile,
+    FlushDirectory,
+    Delete,
 }

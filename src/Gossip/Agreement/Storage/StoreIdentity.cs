@@ -24,7 +24,11 @@ internal sealed partial record StoreIdentity(
     [Field(6)] Guid OpenToken = default,
     [Inline] StoreLabel? Label = null)
 {
-    public const int CurrentVersion = 1;
+    /// <summary>The layout with the whole checkpoint in one frame, which all library versions read.</summary>
+    public const int SmallVersion = 1;
+
+    /// <summary>The layout of a directory that has held a large value. See <see cref="FileList"/>.</summary>
+    public const int LargeVersion = 2;
 
     public byte[] Encode() => WireEncoding.Encode(this, Write);
 }

@@ -1,12 +1,19 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Reads an acceptor's store when the node starts, and repairs what a crash can leave behind. It removes an incomplete frame at the end of the log, and ignores
-/// unused files. Any other inconsistency counts as damage. A damaged store is refused, because an acceptor that has forgotten a promise could help to undo a
-/// decision.
+/// Reads an acceptor's store when the node starts, and repairs what a crash can leave behind. It removes an incomplete write at the end of the log, and unused
+/// files. Any other inconsistency counts as damage. A damaged store is refused, because an acceptor that has forgotten a promise could help to undo a decision.
 /// </summary>
-internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat format)
+/// <remarks>
+/// What can be read may not be on the disk. A failed flush leaves bytes and names in the page cache, marked as written (Rebello et al. 2020), and they would
+/// vanish at the next power failure. So all that no later write proves to be durable is written anew.
+/// </remarks>
+/// <param name="directory">The files.</param>
+/// <param name="format">Decodes the records.</param>
+/// <param name="shortLogBytes">The size up to which a log is copied whole, so that many starts do not leave many files.</param>
+internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat format, long shortLogBytes)
 {
+    /// <exception cref="InvalidDataException">A record does not follow from the previous ones.</exception>
     public StoreContents Run()
     {
         var checkpoint = directory.ReadCheckpoint();
@@ -16,32 +23,121 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
             return directory.Identity.OpenCount == 0 ? Create() : throw directory.Damaged("checkpoint", "is missing");
         }
 
-        if (!LogFrame.TryRead(checkpoint, out var number, out var inner) || !LogFrame.TryRead(inner, out var sequence, out var record)
-            || !format.TryRead(record, out var first))
+        var acceptor = new Acceptor(new AcceptorId(directory.Identity.Node, directory.Identity.Store));
+        if (LogFrame.TryRead(checkpoint, out var number, out var inner) && LogFrame.TryRead(inner, out var sequence, out var payload))
         {
-            throw directory.Damaged("checkpoint", "cannot be read");
+            var log = new StoredFile(number, sequence, 0);
+            if (FileList.TryRead(payload, out var files))
+            {
+                return RecoverLarge(acceptor, files, log);
+            }
+
+            if (format.TryRead(payload, out var record))
+            {
+                acceptor.Apply(record);
+                return RecoverSmall(acceptor, payload, log);
+            }
         }
 
-        List<AcceptorRecord> records = [first];
-        var log = directory.ReadLog(number) ?? throw directory.Damaged($"log-{number}", "is missing");
-        var (length, next, damage) = LogReader.Read(log, sequence, format, records);
-        if (damage is not null)
-        {
-            throw directory.Damaged($"log-{number}", damage);
-        }
-
-        // Rewrite both files even if they are intact, because they may not be on disk. A failed flush leaves bytes and names in the page cache, marked as
-        // written (Rebello et al. 2020). They can be read, but would vanish at the next power failure.
-        directory.WriteLog(number, log.AsSpan(0, length));
-        directory.WriteCheckpoint(number, sequence, record);
-        return new StoreContents(records, number, length, next);
+        throw directory.Damaged("checkpoint", "cannot be read");
     }
 
     /// <summary>Creates an empty store. This loses nothing, because no record is written before the first checkpoint.</summary>
     private StoreContents Create()
     {
         directory.WriteLog(0, []);
-        directory.WriteCheckpoint(0, 0, RecordFormat.Encode(new CheckpointRecord(default, default, default, default, null)));
-        return new StoreContents([], 0, 0, 0);
+        directory.WriteCheckpoint(0, 0, RecordFormat.Encode(CheckpointRecord.Empty));
+        return new StoreContents(null, null, 0, new StoredFile(0, 0, 0), 0);
+    }
+
+    /// <summary>Reads a directory of version 1, and writes both of its files anew.</summary>
+    private StoreContents RecoverSmall(Acceptor acceptor, ReadOnlySpan<byte> record, StoredFile log)
+    {
+        LogEnd end;
+        byte[] intact;
+        using (var file = Open(StoreDirectory.LogFile(log.Number)))
+        {
+            end = Replay(acceptor, file, file.Length, log.Sequence);
+            (intact, file.Position) = (new byte[end.Bytes], 0);
+            file.ReadExactly(intact);
+        }
+
+        directory.WriteLog(log.Number, intact);
+        directory.WriteCheckpoint(log.Number, log.Sequence, record);
+        directory.SetVersion(StoreIdentity.SmallVersion); // a crash may have interrupted the change to version 2
+        directory.DeleteFiles((isLog, number) => !isLog || number != log.Number);
+        return new StoreContents(acceptor, null, record.Length, log with { Bytes = end.Bytes }, end.Sequence);
+    }
+
+    /// <summary>Reads a directory of version 2. Only the list and the last write may not have been flushed, so that write moves to a new log.</summary>
+    private StoreContents RecoverLarge(Acceptor acceptor, FileList files, StoredFile log)
+    {
+        ReplayListed(acceptor, StoreDirectory.CheckpointFile(files.Checkpoint.Number), files.Checkpoint);
+        var sequence = files.Checkpoint.Sequence;
+        foreach (var listed in files.Logs)
+        {
+            sequence = ReplayListed(acceptor, StoreDirectory.LogFile(Follow(listed, sequence).Number), listed);
+        }
+
+        LogEnd end;
+        using (var file = Open(StoreDirectory.LogFile(Follow(log, sequence).Number)))
+        {
+            end = Replay(acceptor, file, file.Length, log.Sequence);
+            var isShort = end.LastStart < shortLogBytes;
+            files = isShort ? files : files.With(log with { Bytes = end.LastStart });
+            file.Position = isShort ? 0 : end.LastStart;
+            log = new StoredFile(log.Number + 1, isShort ? log.Sequence : end.LastSequence, end.Bytes - file.Position);
+            Copy(file, log);
+        }
+
+        directory.WriteCheckpoint(log.Number, log.Sequence, files.Encode());
+        directory.DeleteFiles((isLog, number) => isLog
+            ? number != log.Number && !files.Logs.Any(listed => listed.Number == number)
+            : number != files.Checkpoint.Number);
+        return new StoreContents(acceptor, files, files.Checkpoint.Bytes, log, end.Sequence);
+    }
+
+    private StoredFile Follow(StoredFile log, long sequence) =>
+        log.Sequence == sequence ? log : throw directory.Damaged(StoreDirectory.LogFile(log.Number), "does not continue the file before it");
+
+    /// <summary>Replays a file whose length is known, so that no frame of it may be damaged. Returns the next sequence number.</summary>
+    private long ReplayListed(Acceptor acceptor, string name, StoredFile listed)
+    {
+        using var file = Open(name);
+        var end = Replay(acceptor, file, Math.Min(file.Length, listed.Bytes), listed.Sequence);
+        return end.Bytes == listed.Bytes ? end.Sequence : throw directory.Damaged(name, $"is damaged or cut off after byte {end.Bytes}");
+    }
+
+    private LogEnd Replay(Acceptor acceptor, FileStream file, long length, long sequence)
+    {
+        var end = new LogReader(format, acceptor.Apply, acceptor.CreateCheckpoint).Read(file, length, sequence);
+        return end.Damage is null ? end : throw directory.Damaged(Path.GetFileName(file.Name), end.Damage);
+    }
+
+    private FileStream Open(string name) => directory.OpenRead(name) ?? throw directory.Damaged(name, "is missing");
+
+    private void Copy(FileStream source, StoredFile log)
+    {
+        var buffer = new byte[Math.Min(log.Bytes, format.FrameBytes)];
+        using var target = directory.CreateFile(StoreDirectory.LogFile(log.Number));
+        var position = 0L;
+        do
+        {
+            var step = buffer.AsSpan(0, (int)Math.Min(buffer.Length, log.Bytes - position));
+            source.ReadExactly(step);
+            RandomAccess.Write(target, step, position);
+            directory.Flush(target);
+            position += step.Length;
+        }
+        while (position < log.Bytes);
+        directory.FlushNames();
     }
 }
+
+/// <summary>The state that was recovered from a data directory.</summary>
+/// <param name="Acceptor">The acceptor that the records lead to. Null if the store was just created.</param>
+/// <param name="Files">The files before the current log. Null in a directory of version 1.</param>
+/// <param name="CheckpointBytes">The size of the checkpoint.</param>
+/// <param name="Log">The current log.</param>
+/// <param name="Sequence">The sequence number for the next frame in the log.</param>
+internal sealed record StoreContents(Acceptor? Acceptor, FileList? Files, long CheckpointBytes, StoredFile Log, long Sequence);

@@ -294,7 +294,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
             var origin = FindAnnouncedOrigin();
             var store = origin is null && HasStoreDirectory ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false) : null;
-            if (store is { Recovered.Count: 0 })
+            if (store is { Recovered: null })
             {
                 await store.DisposeAsync().ConfigureAwait(false);
                 store = null; // the previous process ended before it joined the register

@@ -30,7 +30,8 @@ internal static class TornWrite
         var fate = left.AsSpan().StartsWith(frame) ? WriteFate.Whole : left.AsSpan().ContainsAnyExcept((byte)0) ? WriteFate.Torn : WriteFate.Lost;
 
         List<AcceptorRecord> recovered = [];
-        var (_, _, damage) = LogReader.Read([.. flushed, .. left], Sequence, format, recovered);
+        using var log = new MemoryStream([.. flushed, .. left]);
+        var damage = new LogReader(format, recovered.Add, static () => CheckpointRecord.Empty).Read(log, log.Length, Sequence).Damage;
         return damage is null && recovered.Count == 1 + (fate == WriteFate.Whole ? records.Count : 0)
             ? fate
             : throw new ViolationException("recovery", $"a log with a write that is {fate} gives {recovered.Count} records: {damage}");

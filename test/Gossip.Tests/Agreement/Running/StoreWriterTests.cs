@@ -77,6 +77,30 @@ public sealed class StoreWriterTests
     }
 
     [Fact]
+    public async Task Failed_checkpoint_is_reported_at_once_and_holds_replies_until_it_is_repaired()
+    {
+        var clock = new TestClock();
+        var store = new GatedStore { Failures = 1, Cause = new CheckpointException(new IOException("full")) };
+        var conditions = System.Threading.Channels.Channel.CreateUnbounded<DiskCondition>();
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var writer = new StoreWriter(store, condition => conditions.Writer.TryWrite(condition), clock);
+        writer.Repair();
+        Assert.Same(store.Cause, (await NextAsync()).Error!.InnerException);
+        writer.Append(null, null, answered.SetResult);
+        await Awaiting.UntilAsync(() =>
+        {
+            clock.AdvanceToNext();
+            return store.Appends == 2;
+        });
+        Assert.False(answered.Task.IsCompleted);
+        store.Gate.SetResult();
+        await answered.Task.InTime();
+        Assert.Equal(default, await NextAsync());
+
+        Task<DiskCondition> NextAsync() => conditions.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().InTime();
+    }
+
+    [Fact]
     public async Task Full_disk_does_not_block_a_stop()
     {
         var store = new GatedStore { Failures = int.MaxValue };
@@ -140,7 +164,11 @@ public sealed class StoreWriterTests
 
         public bool IsDurable => true;
 
-        public IReadOnlyList<AcceptorRecord> Recovered => [];
+        public Acceptor? Recovered => null;
+
+        public Action? BackgroundFailed { get; set; }
+
+        public ValueTask RepairAsync() => AppendAsync([], () => Checkpoint, CancellationToken.None);
 
         public async ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken)
         {

@@ -41,7 +41,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         Assert.Single(Directory.GetFiles(_path, "log-*"));
         Assert.True(LogNumber() > 1);
         await using var store = Open();
-        Assert.True(store.Recovered.Count < 50);
+        Assert.InRange(new FileInfo(Log()).Length, 0, SmallLog);
         AssertSame(written, Restore(store));
     }
 
@@ -216,7 +216,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         var written = await WriteAsync(3);
         var log = Log();
         var link = Path.Combine(_path, "checkpoint.tmp");
-        await using (var store = DirectoryStore.Open(_path, Node, StoreId, Values, checkpointBytes: 1))
+        await using (var store = DirectoryStore.Open(_path, Node, StoreId, Values, minLogBytes: 1))
         {
             File.CreateSymbolicLink(link, "/dev/full");
             await FailAsync();
@@ -232,7 +232,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         }
 
         await using var again = Open();
-        Assert.Single(again.Recovered);
+        Assert.Equal(0, new FileInfo(Log()).Length);
         AssertSame(written, Restore(again));
     }
 
@@ -320,16 +320,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         Assert.Equal(expected.Value!.Position, actual.Value!.Position);
     }
 
-    private static Acceptor Restore(DirectoryStore store)
-    {
-        var acceptor = new Acceptor(new AcceptorId(Node, store.Id));
-        foreach (var record in store.Recovered)
-        {
-            acceptor.Apply(record);
-        }
-
-        return acceptor;
-    }
+    private static Acceptor Restore(DirectoryStore store) => store.Recovered ?? new Acceptor(new AcceptorId(Node, store.Id));
 
     private DirectoryStore Open() => DirectoryStore.Open(_path, Node, StoreId, Values, SmallLog);
 
