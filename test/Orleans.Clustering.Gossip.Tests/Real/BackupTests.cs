@@ -68,7 +68,8 @@ public sealed class BackupTests
         {
             StoreSilos.AddTo(silo);
             silo.AddMemoryStreams(NewsGrain.Provider, static streams => streams.ConfigurePartitioning(1));
-            silo.Configure<ReminderOptions>(options => (options.MinimumReminderPeriod, options.RefreshReminderListPeriod) = (AlarmGrain.Period, refreshPeriod));
+            silo.Configure<ReminderOptions>(options =>
+                (options.MinimumReminderPeriod, options.RefreshReminderListPeriod, options.ReminderLoadingWindow) = (AlarmGrain.Period, refreshPeriod, 2 * refreshPeriod));
         },
         options =>
         {
