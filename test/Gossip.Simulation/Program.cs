@@ -4,9 +4,9 @@ using Gossip.Simulation.Coordination;
 using Gossip.Simulation.Messages;
 using Gossip.Simulation.Registers;
 
-if (args is ["register", _, _, ..])
+if (args is ["register" or "large", _, _, ..])
 {
-    return RegisterCampaign.Run(args.AsSpan(1));
+    return RegisterCampaign.Run(args.AsSpan(1), isLarge: args[0] == "large");
 }
 
 if (args is ["locks", _, _, ..])

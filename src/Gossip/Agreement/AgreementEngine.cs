@@ -27,6 +27,7 @@ internal sealed class AgreementEngine
     private readonly Succession _succession;
     private readonly Recovery _recovery;
     private readonly Leaving _leaving;
+    private readonly StateTransfer _transfer;
     private readonly AcceptorGate _gate;
     private readonly OwnNotice _notice;
     private readonly Diagnosis _diagnosis;
@@ -52,7 +53,8 @@ internal sealed class AgreementEngine
         _succession = new Succession(_context, _follower, _localCopy);
         _recovery = new Recovery(_context, _follower, _localCopy, _succession);
         _leaving = new Leaving(_context);
-        _gate = new AcceptorGate(_context, _follower, _leaving, _handle);
+        _transfer = new StateTransfer(_context);
+        _gate = new AcceptorGate(_context, _follower, _leaving, _transfer, _handle);
         _notice = new OwnNotice(_context, _succession, _storeObserver);
         _diagnosis = new Diagnosis(_context, _succession);
     }
@@ -89,7 +91,7 @@ internal sealed class AgreementEngine
 
     public long NextDeadline => Math.Min(
         Math.Min(Math.Min(Proposer.NextDeadline, _context.Client.NextDeadline), Math.Min(_context.NextCheck, _standby.NextDeadline)),
-        Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline));
+        Math.Min(Math.Min(_turnQueue.NextDeadline, _pendingTurns.NextDeadline), _transfer.NextDeadline));
 
     /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
     private bool NeedsPeriodicCheck =>
@@ -159,7 +161,16 @@ internal sealed class AgreementEngine
         {
             _upkeep.OnRemoveVoter(now, removal);
         }
-        else if (_gate.TryHandle(now, from, request))
+        else if (request is FetchChunk fetch)
+        {
+            if (_transfer.OnFetch(now, from, fetch) && _context.Peers.GetValueOrDefault(from.Id)?.Notice is { } notice)
+            {
+                Proposer.OnFetching(now, new AcceptorId(from.Id, notice.Store));
+            }
+
+            ProcessOutput(now);
+        }
+        else if (_transfer.Admit(now, from, request) is not { } admitted || _gate.TryHandle(now, from, admitted))
         {
             ProcessOutput(now);
         }
@@ -173,22 +184,9 @@ internal sealed class AgreementEngine
             return;
         }
 
-        if (reply is RegisterCopy copy)
+        if (_transfer.Admit(now, new NodeInstance(from, 0), reply) is { } admitted)
         {
-            OnRegisterCopy(now, copy);
-        }
-        else if (reply.Tag == Standby.Tag)
-        {
-            _standby.OnReply(now, reply);
-        }
-        else if (ClientReads.IsForRead(reply))
-        {
-            _context.Client.OnReply(now, reply);
-        }
-        else
-        {
-            _leaving.OnReply(reply);
-            Proposer.OnReply(now, reply);
+            Route(now, from, admitted);
         }
 
         ProcessOutput(now);
@@ -208,7 +206,11 @@ internal sealed class AgreementEngine
     /// <summary>Handles a proposer's answer to this node's client.</summary>
     public void OnAnswer(long now, NodeId from, ProposalAnswer answer)
     {
-        _context.Client.OnAnswer(now, from, answer);
+        if (_transfer.Admit(now, new NodeInstance(from, 0), answer) is { } admitted)
+        {
+            _context.Client.OnAnswer(now, from, admitted);
+        }
+
         ProcessOutput(now);
     }
 
@@ -372,6 +374,57 @@ internal sealed class AgreementEngine
         }
     }
 
+    private void Route(long now, NodeId from, AcceptorReply reply)
+    {
+        if (reply is StateChunk chunk)
+        {
+            OnChunk(now, from, chunk);
+        }
+        else if (reply is RegisterCopy copy)
+        {
+            OnRegisterCopy(now, copy);
+        }
+        else if (reply.Tag == Standby.Tag)
+        {
+            _standby.OnReply(now, reply);
+        }
+        else if (ClientReads.IsForRead(reply))
+        {
+            _context.Client.OnReply(now, reply);
+        }
+        else
+        {
+            _leaving.OnReply(now, reply);
+            Proposer.OnReply(now, reply);
+        }
+    }
+
+    private void OnChunk(long now, NodeId from, StateChunk chunk)
+    {
+        if (_transfer.OnChunk(now, from, chunk) is not { } completed)
+        {
+            return;
+        }
+
+        _succession.Search?.OnProgress(now);
+        _recovery.Search?.OnProgress(now);
+        foreach (var (sender, message) in completed)
+        {
+            switch (message)
+            {
+                case AcceptorRequest request:
+                    OnRequest(now, sender, request);
+                    break;
+                case AcceptorReply reply:
+                    OnReply(now, sender.Id, reply);
+                    break;
+                case ProposalAnswer answer:
+                    OnAnswer(now, sender.Id, answer);
+                    break;
+            }
+        }
+    }
+
     private void OnSwitching()
     {
         _succession.Reset();
@@ -487,6 +540,7 @@ internal sealed class AgreementEngine
             && _context.IsPresent(Configuration!.Acceptors[0].Node);
         _standby.Update(now, mayCopy ? (_context.Client.Register, Configuration!.Acceptors[0]) : null);
         _leaving.Update(now);
+        _transfer.Update(now);
         if (NeedsPeriodicCheck)
         {
             _context.CheckBy(now + _context.Setup.VoterTiming.Period.Ticks);

@@ -6,6 +6,8 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class AgreementOutbox
 {
+    private (int Requests, int Replies, int Answers) _sendable;
+
     /// <summary>Requests to acceptors, including this node's own.</summary>
     public List<(NodeId To, AcceptorRequest Request)> Requests { get; } = [];
 
@@ -33,8 +35,12 @@ internal sealed class AgreementOutbox
     /// <summary>Events for the log.</summary>
     public List<AgreementEvent> Events { get; } = [];
 
+    /// <summary>How many messages at the start of each list the <see cref="StateTransfer"/> has freed of large states.</summary>
+    public ref (int Requests, int Replies, int Answers) Sendable => ref _sendable;
+
     public void Clear()
     {
+        _sendable = default;
         Requests.Clear();
         Replies.Clear();
         Proposals.Clear();
@@ -101,4 +107,7 @@ internal enum AgreementEventKind
 
     /// <summary>This node's proposer completed a change of the voters.</summary>
     Reconfigured,
+
+    /// <summary>This node has fetched the whole of a large state.</summary>
+    Transferred,
 }

@@ -68,4 +68,6 @@ internal sealed record AgreementSetup
     public SuccessionTiming SuccessionTiming { get; init; } = new();
 
     public VoterTiming VoterTiming { get; init; } = new();
+
+    public TransferTiming TransferTiming { get; init; } = new();
 }

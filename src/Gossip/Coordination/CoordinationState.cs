@@ -63,6 +63,9 @@ internal sealed record CoordinationState : IRegisterState
 
     public long Height => Version;
 
+    /// <summary>Only their size limits the batches of a large state, so that a voter that restarts seldom needs the whole state.</summary>
+    public int HistoryCapacity => IsLarge ? int.MaxValue : History.UsualCapacity;
+
     /// <summary>The size in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it, excluding the store's change log.</summary>
     public int Bytes => Locks.Bytes + Store.Bytes + Unknown.Length;
 

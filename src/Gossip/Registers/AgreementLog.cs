@@ -46,6 +46,9 @@ internal static partial class AgreementLog
             case AgreementEventKind.Recovering:
                 Recovering(logger, register, agreementEvent.Text);
                 break;
+            case AgreementEventKind.Transferred:
+                Transferred(logger, register, agreementEvent.Text);
+                break;
         }
     }
 
@@ -159,4 +162,7 @@ internal static partial class AgreementLog
     [LoggerMessage(
         84, LogLevel.Information, "This node switched to the {Register} that the other members use, because its previous one has no majority: {Text}.")]
     public static partial void Adopted(ILogger logger, string register, string text);
+
+    [LoggerMessage(98, LogLevel.Information, "This node has fetched a whole copy of the {Register}: {Text}.")]
+    public static partial void Transferred(ILogger logger, string register, string text);
 }

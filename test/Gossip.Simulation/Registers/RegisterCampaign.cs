@@ -22,14 +22,15 @@ internal sealed class RegisterCampaign
 
     public long Events { get; private set; }
 
-    public static RegisterCampaign Play(ulong firstSeed, int seeds, int jobs, string? plant = null)
+    public static RegisterCampaign Play(ulong firstSeed, int seeds, int jobs, string? plant = null, bool isLarge = false)
     {
         var campaign = new RegisterCampaign();
         Parallel.For(0, seeds, new ParallelOptions { MaxDegreeOfParallelism = jobs }, i =>
         {
             var seed = firstSeed + (ulong)i;
             var bug = plant is null ? null : Plant.All[plant]();
-            var result = RegisterRun.Play(bug?.Draw(seed) ?? (seed % PassingEvery == 0 ? RegisterRun.DrawPassingFaults(seed) : RegisterRun.Draw(seed)), bug);
+            var setup = bug?.Draw(seed) ?? (seed % PassingEvery == 0 ? RegisterRun.DrawPassingFaults(seed) : RegisterRun.Draw(seed));
+            var result = RegisterRun.Play(isLarge ? setup with { IsLarge = true } : setup, bug);
             lock (campaign._lock)
             {
                 campaign.Seeds++;
@@ -49,12 +50,12 @@ internal sealed class RegisterCampaign
     }
 
     /// <summary>Runs as a command: first seed, number of seeds, jobs, and a bug to plant.</summary>
-    public static int Run(ReadOnlySpan<string> arguments)
+    public static int Run(ReadOnlySpan<string> arguments, bool isLarge = false)
     {
         var first = ulong.Parse(arguments[0], CultureInfo.InvariantCulture);
         var seeds = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         var begun = Stopwatch.GetTimestamp();
-        var campaign = Play(first, seeds, arguments.Length > 2 ? int.Parse(arguments[2], CultureInfo.InvariantCulture) : Environment.ProcessorCount, arguments.Length > 3 ? arguments[3] : null);
+        var campaign = Play(first, seeds, arguments.Length > 2 ? int.Parse(arguments[2], CultureInfo.InvariantCulture) : Environment.ProcessorCount, arguments.Length > 3 ? arguments[3] : null, isLarge);
         foreach (var result in campaign.Violations.OrderBy(result => result.Seed))
         {
             Console.WriteLine($"VIOLATION register seed {result.Seed}: {result.Violation!.Message}");

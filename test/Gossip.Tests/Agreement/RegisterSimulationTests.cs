@@ -10,6 +10,8 @@ public sealed class RegisterSimulationTests
 {
     private const int SeedsForABug = 40;
 
+    private static readonly Happening[] Transfers = [Happening.WholeTransfer, Happening.DifferenceTransfer, Happening.RefusedTransfer];
+
     private static readonly ExplorationBounds Rivals = new() { Operations = 1, Reconfigurations = 0, Restarts = 1 };
 
     [Fact]
@@ -26,10 +28,23 @@ public sealed class RegisterSimulationTests
             return; // a sample is too small for everything to happen in it
         }
 
-        foreach (var happening in RegisterCounts.All.Except([Happening.RecordsLost, Happening.Unknown, Happening.Forgotten, Happening.NewcomerKilled, Happening.TurnedBack, Happening.FoundedUnheard, Happening.DirectoryRemoved]))
+        foreach (var happening in RegisterCounts.All.Except([Happening.RecordsLost, Happening.Unknown, Happening.Forgotten, Happening.NewcomerKilled, Happening.TurnedBack, Happening.FoundedUnheard, Happening.DirectoryRemoved, .. Transfers]))
         {
             Assert.True(campaign.Counts[happening] > 0, $"no {happening}");
         }
+    }
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public void Registers_whose_state_travels_in_chunks_keep_all_guarantees()
+    {
+        var campaign = RegisterCampaign.Play(1, LongAttribute.Size(sample: 2, whole: 24), Environment.ProcessorCount, isLarge: true);
+
+        Assert.Empty(campaign.Violations.Select(run => $"seed {run.Seed}: {run.Violation!.Message}"));
+        Happening[] expected = LongAttribute.IsWanted
+            ? [.. Transfers, Happening.Lost, Happening.Restart, Happening.Replacement, Happening.Succession, Happening.Recovery]
+            : [Happening.WholeTransfer];
+        Assert.All(expected, happening => Assert.True(campaign.Counts[happening] > 0, $"no {happening}"));
     }
 
     [Fact]
@@ -134,11 +149,15 @@ public sealed class RegisterSimulationTests
     [InlineData(nameof(ReusedStore), 3)]
     [InlineData(nameof(OneReplicaRead), 1)]
     [InlineData(nameof(WrongBase), 1)]
+    [InlineData(nameof(HeldStateForAny), 1)]
+    [InlineData(nameof(PromiseWithoutState), 1)]
+    [InlineData(nameof(ForgottenBasis), 1)]
     public void A_planted_bug_is_seen(string name, int firstSeed)
     {
         for (var seed = firstSeed; seed < firstSeed + SeedsForABug; seed++)
         {
-            if (RegisterRun.Play(RegisterRun.DrawPlain((ulong)seed), Plant.All[name]()).Violation is { Rule: not (RegisterRun.NonVacuity or ScenarioRun.NoException) })
+            var plant = Plant.All[name]();
+            if (RegisterRun.Play(plant.Draw((ulong)seed), plant).Violation is { Rule: not (RegisterRun.NonVacuity or ScenarioRun.NoException) })
             {
                 return;
             }

@@ -165,7 +165,7 @@ internal sealed class Acceptor(AcceptorId self)
                     accept.Value ?? accept.Delta.ApplyTo(Value)
                         ?? throw new InvalidDataException("A record in the acceptor's log does not apply to the value before it."), accept.Ballot);
                 PromisedBallot = accept.NextBallot > accept.Ballot ? accept.NextBallot : accept.Ballot;
-                _history.Add(accept.Delta);
+                _history.Add(accept.Delta, Value!.State);
                 break;
             case InstallRecord install:
                 SetValue(install.Value, install.Accepted);

@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Decides which requests reach this node's acceptor, and passes on its replies. Pure (no I/O or clocks).</summary>
-internal sealed class AcceptorGate(AgreementContext context, EpochFollower follower, Leaving leaving, AcceptorHandler handle)
+internal sealed class AcceptorGate(AgreementContext context, EpochFollower follower, Leaving leaving, StateTransfer transfer, AcceptorHandler handle)
 {
     private readonly RoundNoteKeeper _notes = new();
 
@@ -32,7 +32,9 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
 
         var record = handle(request, out var reply);
         reply = _notes.OnReply(now, request, reply);
-        reply = reply is Report report && leaving.HasBegun ? report with { IsLeaving = true } : reply;
+        reply = reply is Report report && (leaving.HasBegun || transfer.IsFetching)
+            ? report with { IsLeaving = leaving.HasBegun, IsCatchingUp = transfer.IsFetching }
+            : reply;
         if (reply is Staged && request is Stage stage)
         {
             leaving.OnStaged(now, stage.Value.Configuration.Epoch);

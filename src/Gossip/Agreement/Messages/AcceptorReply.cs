@@ -54,6 +54,10 @@ internal sealed record Report([Field(6)] Ballot Accepted, [Field(8)] Position Po
     /// <summary>Whether the acceptor's node is about to stop.</summary>
     [Field(11)]
     public bool IsLeaving { get; init; }
+
+    /// <summary>Whether the acceptor's node is fetching a large state, and cannot vote until it has that.</summary>
+    [Field(40)]
+    public bool IsCatchingUp { get; init; }
 }
 
 /// <summary>The epoch of the request is over.</summary>

@@ -85,6 +85,12 @@ internal sealed partial record ValueDelta(
 {
     private const int Overhead = 256;
 
+    /// <summary>
+    /// The resulting value, in a delta that has not left its node. It saves the proposer, the acceptor and the client of one node from each applying the
+    /// batches, and from each holding a copy of what those write.
+    /// </summary>
+    public RegisterValue? Result { get; init; }
+
     /// <summary>An upper bound of the encoded size.</summary>
     internal int SizeHint => Overhead + (Full?.Encoded.Length ?? 0) + Batches.Sum(static batch => batch.Encoded.Length + Overhead);
 
@@ -93,7 +99,7 @@ internal sealed partial record ValueDelta(
     /// <summary>Applies the delta to <paramref name="held"/>. Returns null if that does not produce the value at <see cref="After"/>.</summary>
     public RegisterValue? ApplyTo(RegisterValue? held)
     {
-        var value = Full ?? (held?.Position == Base ? held.Apply(Batches) : null);
+        var value = Full ?? (held?.Position == Base ? Result ?? held.Apply(Batches) : null);
         return value?.Position == After ? value : null;
     }
 }

@@ -20,10 +20,11 @@ internal sealed class AgreementFormat(ValueFormat values)
         Promise promise => promise.Delta.SizeHint,
         Report { Delta: { } delta } => delta.SizeHint,
         RegisterCopy { Value: { } value } => value.Encoded.Length,
+        StateChunk chunk => chunk.Bytes.Length,
         _ => 0,
     });
 
-    public bool TryRead(ReadOnlySpan<byte> bytes, out AcceptorRequest request) => AcceptorRequest.TryRead(bytes, values.States, out request);
+    public bool TryRead(ReadOnlySpan<byte> bytes, out AcceptorRequest request) => AcceptorRequest.TryRead(bytes, values.StatesInMessages, out request);
 
-    public bool TryRead(ReadOnlySpan<byte> bytes, out AcceptorReply reply) => AcceptorReply.TryRead(bytes, values.States, out reply);
+    public bool TryRead(ReadOnlySpan<byte> bytes, out AcceptorReply reply) => AcceptorReply.TryRead(bytes, values.StatesInMessages, out reply);
 }

@@ -14,5 +14,5 @@ internal sealed class ProposalFormat(ValueFormat values)
 
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Proposal proposal) => Proposal.TryRead(bytes, out proposal);
 
-    public bool TryRead(ReadOnlySpan<byte> bytes, out ProposalAnswer answer) => ProposalAnswer.TryRead(bytes, values.States, out answer);
+    public bool TryRead(ReadOnlySpan<byte> bytes, out ProposalAnswer answer) => ProposalAnswer.TryRead(bytes, values.StatesInMessages, out answer);
 }

@@ -16,6 +16,8 @@ internal sealed class Preparation(ProposerState state)
         Send(state.Votes.Missing);
     }
 
+    public void Forget() => _promises.Clear();
+
     public void Send(IEnumerable<AcceptorId> acceptors)
     {
         foreach (var acceptor in acceptors)

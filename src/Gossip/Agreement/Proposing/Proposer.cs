@@ -232,6 +232,27 @@ internal sealed class Proposer
         _state.Send(acceptor, new Query(_state.Value?.Position ?? Position.None, WantsDelta: false), tag: 0);
     }
 
+    /// <summary>Handles an acceptor that is fetching a large state from this node. It answers only when it has that state.</summary>
+    public void OnFetching(long now, AcceptorId acceptor)
+    {
+        _state.Now = now;
+        _state.Responses.OnReply(acceptor);
+        _change.OnFetching(acceptor);
+    }
+
+    /// <summary>Drops this proposer's values once another has replaced them. A large value would otherwise stay in memory for ever.</summary>
+    public void ForgetBefore(RegisterValue accepted)
+    {
+        if (_state is { Phase: ProposerPhase.Idle or ProposerPhase.Leading, Value: { } value } && !HasPendingWork && value.Lineage == accepted.Lineage
+            && value.Position.Revision < accepted.Position.Revision)
+        {
+            _state.StopProposing();
+            (_state.Value, _state.Chosen) = (null, null);
+            _rounds.Forget();
+            _preparation.Forget();
+        }
+    }
+
     public void OnReply(long now, AcceptorReply reply)
     {
         _state.Now = now;
@@ -354,6 +375,10 @@ internal sealed class Proposer
 
         _rivals.OnElected();
         _rounds.OnPrepared(_preparation);
+        if (_state.Value!.State.IsLarge && _state.Register.Epoch > 0)
+        {
+            _preparation.Forget(); // the promised values would stay in memory for as long as this proposer leads
+        }
 
         // Restart the maintenance timers, unless this proposer opened the epoch itself and no round has run in it since.
         if (_maintenance is not null && (highest != Ballot.None || _state.Register != _opening.Opened))

@@ -8,6 +8,7 @@ internal sealed class Rounds(
     ProposerState state, ProposerTiming timing, ChangeQueue queue, VoterChange change, Rivals rivals, IRegisterMaintenance? maintenance)
 {
     private readonly Dictionary<AcceptorId, Position> _held = [];
+    private readonly Dictionary<AcceptorId, (Position Held, Position After, long Until)> _catchingUp = [];
     private readonly SessionExpiry _sessions = new(timing.SessionRetention);
     private readonly History _history = new();
     private RegisterValue? _proposed;
@@ -19,7 +20,14 @@ internal sealed class Rounds(
 
     public ValueDelta DeltaSince(Position held, RegisterValue value) => _history.Since(held, value);
 
-    public void OnEpochChanged() => _held.Clear();
+    public void OnEpochChanged()
+    {
+        _held.Clear();
+        _catchingUp.Clear();
+    }
+
+    /// <summary>Drops the last proposal, while no round is running.</summary>
+    public void Forget() => _proposed = null;
 
     /// <summary>Makes this proposer the coordinator, after enough acceptors have promised.</summary>
     public void OnPrepared(Preparation preparation)
@@ -80,7 +88,8 @@ internal sealed class Rounds(
             (batch, after) = evaluation.Finish(lineage, expired, change.IsSealDue ? change.NextVoters : [], forgotten);
         }
 
-        _history.Add(new ValueDelta(before.Position, [batch], null, after.Position));
+        var inheritsState = before.Lineage.IsNone && after.State.IsLarge;
+        _history.Add(inheritsState ? ValueDelta.Of(after) : new ValueDelta(before.Position, [batch], null, after.Position), after.State);
         (_proposed, _note) = (after, maintenance?.CreateNote(state.Now) ?? default);
         _nextBallot = rivals.TakeBallot(); // above all known promises, so an acceptor that rejected this one can vote in the next round
         state.Enter(ProposerPhase.Accepting);
@@ -110,6 +119,7 @@ internal sealed class Rounds(
     {
         if (state.Configuration?.Contains(needs.From) == true)
         {
+            needs = SkipCatchUp(needs);
             _held[needs.From] = needs.Held;
         }
 
@@ -146,5 +156,30 @@ internal sealed class Rounds(
         state.ResendAt = long.MaxValue;
         state.Phase = ProposerPhase.Leading;
         return true;
+    }
+
+    /// <summary>
+    /// Assumes that an acceptor will have applied the batches that it was just sent. It refuses every round that reaches it before them, and with a long
+    /// history, sending them again for each refusal would flood it.
+    /// </summary>
+    private NeedsBase SkipCatchUp(NeedsBase needs)
+    {
+        if (_proposed is not { State.IsLarge: true } latest)
+        {
+            return needs;
+        }
+
+        if (_catchingUp.TryGetValue(needs.From, out var sent) && sent.Held == needs.Held && state.Now < sent.Until)
+        {
+            return needs with { Held = sent.After };
+        }
+
+        var isAnswered = state.Phase == ProposerPhase.Accepting || state.Chosen?.Ballot == needs.Ballot;
+        if (isAnswered && _history.Since(needs.Held, latest).Full is null)
+        {
+            _catchingUp[needs.From] = (needs.Held, latest.Position, state.Now + timing.ResendInterval.Ticks);
+        }
+
+        return needs;
     }
 }

@@ -65,6 +65,10 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
         return IsSealDue;
     }
 
+    /// <summary>Gives a next voter that is fetching a large state the time to do so.</summary>
+    public void OnFetching(AcceptorId voter) =>
+        StageDeadline = Unstaged.Contains(voter) ? Math.Max(StageDeadline, state.Now + timing.StageTimeout.Ticks) : StageDeadline;
+
     /// <summary>
     /// Checks that the stores of the first voters exist. They are known only from gossip, and may belong to processes that have ended. A register with such
     /// voters would be lost at once, so a majority of the stores must answer first.
@@ -105,6 +109,11 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
         }
 
         evaluation.Inherit(content.Sessions, content.Forgotten);
+        if (content.LargeState is { } large)
+        {
+            evaluation.Inherit(large);
+        }
+
         var change = content.CreateChange(NewLineage);
         return change.Body.IsEmpty || evaluation.Run(change, out _) == ChangeOutcome.Applied;
     }

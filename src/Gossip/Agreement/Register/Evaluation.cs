@@ -29,6 +29,9 @@ internal sealed class Evaluation(RegisterValue start)
         }
     }
 
+    /// <summary>Begins a successor with a state that is too large for a change. The batch cannot be replayed, so the value must be sent whole.</summary>
+    public void Inherit(IRegisterState state) => _state = state;
+
     /// <summary>Runs the coordinator's maintenance change, which comes before all client changes. Returns false if it has no effect.</summary>
     public bool ApplyMaintenance(ReadOnlyMemory<byte> maintenanceChange)
     {

@@ -8,8 +8,8 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class History
 {
-    /// <summary>The maximum number of batches that are kept. They cover a few seconds of a busy register, and are much smaller than the whole value.</summary>
-    private const int Capacity = 256;
+    /// <inheritdoc cref="IRegisterState.HistoryCapacity"/>
+    public const int UsualCapacity = 256;
 
     /// <summary>
     /// The maximum total size of the batches, in bytes. They must fit in one frame, and beyond this size the whole value is cheaper to send. As an exception,
@@ -17,14 +17,14 @@ internal sealed class History
     /// </summary>
     private const int MaxBytes = 1024 * 1024;
 
-    private readonly Queue<(Position Before, Batch Batch)> _batches = new(Capacity);
+    private readonly LinkedList<(Position Before, Batch Batch)> _batches = [];
     private int _bytes;
     private Position _end;
 
     /// <summary>
     /// Appends the batches of a delta. The history is cleared first if the delta holds a whole value, or does not start where the history ends.
     /// </summary>
-    public void Add(ValueDelta delta)
+    public void Add(ValueDelta delta, IRegisterState state)
     {
         if (delta.Full is not null || delta.Base != _end)
         {
@@ -40,11 +40,12 @@ internal sealed class History
             {
                 position = previous is null ? position : position.After(previous); // computed late, so that the last batch is not hashed
                 previous = batch;
-                _batches.Enqueue((position, batch));
+                _batches.AddLast((position, batch));
                 _bytes += batch.Encoded.Length;
-                while (_batches.Count > Capacity || (_bytes > MaxBytes && _batches.Count > 1))
+                while (_batches.Count > state.HistoryCapacity || (_bytes > MaxBytes && _batches.Count > 1))
                 {
-                    _bytes -= _batches.Dequeue().Batch.Encoded.Length;
+                    _bytes -= _batches.First!.Value.Batch.Encoded.Length;
+                    _batches.RemoveFirst();
                 }
             }
         }
@@ -62,22 +63,30 @@ internal sealed class History
             return new ValueDelta(held, [], null, held);
         }
 
-        var delta = ImmutableArray.CreateBuilder<Batch>();
-        var reachesValue = value.Position == _end;
-        foreach (var (before, batch) in _batches)
+        // The search runs backwards, because nearly all callers lack only the last batch.
+        var last = _batches.Last;
+        for (var after = _end; last is not null && after != value.Position; last = last.Previous)
         {
-            if (before == value.Position)
-            {
-                reachesValue = true; // the remaining batches come after the requested value
-                break;
-            }
-
-            if (before == held || delta.Count > 0)
-            {
-                delta.Add(batch);
-            }
+            after = last.Value.Before;
         }
 
-        return reachesValue && delta.Count > 0 ? new ValueDelta(held, delta.ToImmutable(), null, value.Position) : ValueDelta.Of(value);
+        var (first, count) = (last, 1);
+        for (; first is not null && first.Value.Before != held; first = first.Previous)
+        {
+            count++;
+        }
+
+        if (first is null)
+        {
+            return ValueDelta.Of(value);
+        }
+
+        var batches = ImmutableArray.CreateBuilder<Batch>(count);
+        for (; batches.Count < count; first = first.Next)
+        {
+            batches.Add(first!.Value.Batch);
+        }
+
+        return new ValueDelta(held, batches.MoveToImmutable(), null, value.Position) { Result = value };
     }
 }

@@ -35,6 +35,9 @@ internal interface IRegisterState
     /// <returns>The change, or an empty buffer if there is nothing to copy.</returns>
     ReadOnlyMemory<byte> CreateSuccessorChange(long above);
 
+    /// <summary>The number of batches that a <see cref="History"/> keeps. The default covers a few seconds of a busy register.</summary>
+    int HistoryCapacity => History.UsualCapacity;
+
     /// <summary>Whether the state may exceed a frame, so that it is sent and stored only in pieces. The members below are for such states.</summary>
     bool IsLarge => false;
 

@@ -12,6 +12,9 @@ internal sealed class ValueFormat(IRegisterFormat states)
 
     public IRegisterFormat States => states;
 
+    /// <summary>The format of states in messages, where a large state is only a <see cref="StatePlaceholder"/>.</summary>
+    public IRegisterFormat StatesInMessages { get; } = StatePlaceholder.AddTo(states);
+
     public static byte[] Encode(RegisterValue value)
     {
         var state = value.State.Save();

@@ -38,6 +38,9 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
         return true;
     }
 
+    /// <summary>Handles a chunk of a large state. While chunks arrive, the search does not fall back to an older copy.</summary>
+    public void OnProgress(long now) => _fetchDeadline = now + timing.CopyTimeout.Ticks;
+
     /// <summary>Continues the search, and sends the next requests.</summary>
     /// <param name="now">The time.</param>
     /// <param name="peers">The other members.</param>

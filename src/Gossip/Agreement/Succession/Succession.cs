@@ -94,9 +94,12 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
         var state = best.Value?.State ?? context.Setup.Format.Empty;
         return new SuccessorContent(
             best.Value?.Sessions ?? Sessions.None,
-            state.CreateSuccessorChange(height),
+            state.IsLarge ? default : state.CreateSuccessorChange(height),
             best.Value is null ? "an empty state" : $"copy {best.Position} of epoch {best.Register.Epoch}, held by {best.From}",
-            best.Value?.Forgotten ?? 0);
+            best.Value?.Forgotten ?? 0)
+        {
+            LargeState = state.IsLarge ? state.CreateSuccessor(height) : null,
+        };
     }
 
     /// <summary>

@@ -9,6 +9,9 @@ namespace Gossip.Agreement;
 /// <param name="Forgotten">The <see cref="RegisterValue.Forgotten"/> of the lost register.</param>
 internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> Body, string Source, long Forgotten = 0)
 {
+    /// <summary>The successor's first state, if it is too large for <see cref="Body"/>, which is then empty.</summary>
+    public IRegisterState? LargeState { get; init; }
+
     /// <summary>Gets the first change of the successor. The change has no client, so its identity is derived from the successor's incarnation.</summary>
     public Change CreateChange(Lineage lineage)
     {

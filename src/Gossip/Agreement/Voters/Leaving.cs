@@ -25,7 +25,7 @@ internal sealed class Leaving(AgreementContext context)
     /// <summary>Records that this node has received the register's value in order to vote in the epoch after <paramref name="epoch"/>.</summary>
     public void OnStaged(long now, long epoch) => _staged = (epoch, now + context.Setup.ProposerTiming.StageTimeout.Ticks);
 
-    public void OnReply(AcceptorReply reply) => _shutdown?.OnReply(reply);
+    public void OnReply(long now, AcceptorReply reply) => _shutdown?.OnReply(now, reply);
 
     public void Begin(long now)
     {

@@ -27,9 +27,13 @@ internal sealed class VoterShutdown(VoterTiming timing)
     public long NextDeadline { get; private set; }
 
     /// <summary>Handles a reply. The reply says whether the acceptor is also leaving.</summary>
-    public void OnReply(AcceptorReply reply)
+    public void OnReply(long now, AcceptorReply reply)
     {
-        if (reply is Report report && report.Tag == _tag)
+        if (reply is Report { IsCatchingUp: true, IsLeaving: false } && reply.Tag == _tag)
+        {
+            _deadline = now + timing.CatchUpTimeout.Ticks; // the acceptor stays, but writes would wait for it if this node stopped now
+        }
+        else if (reply is Report report && report.Tag == _tag)
         {
             _ = report.IsLeaving ? _leaving.Add(report.From) : _staying.Add(report.From);
         }

@@ -42,6 +42,9 @@ internal sealed record VoterTiming
     /// <summary>How long a stopping node keeps asking the other voters whether they are staying. After that, it asks to be replaced as a voter.</summary>
     public TimeSpan ShutdownCheckTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Replaces <see cref="ShutdownCheckTimeout"/> once a voter is catching up, because that voter is silent while it writes to disk.</summary>
+    public TimeSpan CatchUpTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>
     /// How long a stopping node waits for a missing majority to return, and for nodes that have not yet reported whether they vote. It is also how long a
     /// restarted voter assumes that other voters are about to return.

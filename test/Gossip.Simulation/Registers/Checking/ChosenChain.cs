@@ -13,6 +13,7 @@ internal sealed class ChosenChain
     private readonly Dictionary<(RegisterId Register, Ballot Ballot, Position Position), HashSet<AcceptorId>> _votes = [];
     private readonly Dictionary<(RegisterId Register, Ballot Ballot), Position> _proposals = [];
     private readonly Dictionary<(Guid Incarnation, long Revision), Position> _chosen = [];
+    private readonly Dictionary<Position, ReadOnlyMemory<byte>> _states = [];
     private readonly SortedDictionary<long, Configuration> _configurations = [];
     private readonly Dictionary<(RegisterId Register, long Revision), Position> _first = [];
     private readonly HashSet<(RegisterId Register, long Revision)> _split = [];
@@ -37,6 +38,11 @@ internal sealed class ChosenChain
     public void Vote(AcceptorId seat, RegisterId register, Ballot ballot, RegisterValue value)
     {
         var position = value.Position;
+        if (value.State is LargeTable large && !_states.TryAdd(position, large.Save()) && !_states[position].Span.SequenceEqual(large.Save().Span))
+        {
+            throw new ViolationException(Rule, $"{seat} has another table at {position} than the first voter for it");
+        }
+
         if (!_proposals.TryAdd((register, ballot), position) && _proposals[(register, ballot)] != position)
         {
             throw new ViolationException(Rule, $"ballot {ballot} of {register} stands for {_proposals[(register, ballot)]} and for {position}");

@@ -51,7 +51,7 @@ internal sealed class TableUser(RegisterWorld world, RegisterNode node, NodeClie
 
             world.Counts.Count(Happening.Read);
             Answered++;
-            var table = (TableState)result.Value!.State;
+            var table = LargeTable.Unwrap(result.Value!.State);
             (operation.Ended, operation.Seen) = (world.Now, OneTable.Of(table));
             if (world.Chance(ReadOnlyChance))
             {

@@ -25,7 +25,7 @@ internal static class EngineState
     private static bool IsMutable(Type type) =>
         type.IsArray
         || (type.Namespace == "System.Collections.Generic" && type is { IsGenericType: true, IsClass: true } && typeof(ICollection).IsAssignableFrom(type))
-        || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(HashSet<>)) || type == typeof(LinkedListNode<Submission>)
+        || (type.IsGenericType && type.GetGenericTypeDefinition() is var generic && (generic == typeof(HashSet<>) || generic == typeof(LinkedListNode<>)))
         || type == typeof(Acceptor) || type == typeof(Proposer) || type == typeof(History) || type == typeof(Votes) || type == typeof(SessionExpiry)
         || ProposerFields.Parts.Contains(type)
         || type == typeof(ProposerOutbox) || type == typeof(SeededRandom) || type == typeof(Submission)

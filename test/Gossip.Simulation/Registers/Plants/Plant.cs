@@ -22,6 +22,9 @@ internal class Plant
         () => new OneReplicaRead(),
         () => new WrongBase(),
         () => new FailureAsDeparture(),
+        () => new HeldStateForAny(),
+        () => new PromiseWithoutState(),
+        () => new ForgottenBasis(),
     }.ToDictionary(create => create().GetType().Name);
 
     /// <summary>Whether written records ever become durable.</summary>
@@ -49,6 +52,10 @@ internal class Plant
 
     /// <summary>Replaces a proposal that a node receives.</summary>
     public virtual Proposal Receive(Proposal proposal) => proposal;
+
+    /// <summary>Replaces a request or a reply that a node receives.</summary>
+    public virtual T Receive<T>(RegisterNode node, T message)
+        where T : class => message;
 
     /// <summary>Replaces a request that a proposer sends.</summary>
     public virtual IEnumerable<AcceptorRequest> Send(AcceptorRequest request) => [request];

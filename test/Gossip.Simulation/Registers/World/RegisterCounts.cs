@@ -62,6 +62,9 @@ internal enum Happening
     Succession,
     Recovery,
     ClockDrift,
+    WholeTransfer,
+    DifferenceTransfer,
+    RefusedTransfer,
 }
 
 internal sealed class RegisterCounts

@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Tables;
 
 namespace Gossip.Simulation.Registers;
 
@@ -22,6 +21,8 @@ internal sealed partial class RegisterNode
         RecoveryDelay = TimeSpan.FromSeconds(8),
     };
 
+    private static readonly TransferTiming Transfers = new() { ChunkBytes = 2000, ResendInterval = TimeSpan.FromMilliseconds(50), Retention = TimeSpan.FromSeconds(4) };
+
     private AgreementSetup Setup(bool isFirst)
     {
         // A bootstrap node without its earlier store may have voted. It does not vote again.
@@ -32,7 +33,7 @@ internal sealed partial class RegisterNode
             Acceptor = Acceptor.Self,
             Address = Address,
             Cluster = "simulated",
-            Format = TableFormat.Instance,
+            Format = world.Setup.Format,
             Bootstrap = !mayFound ? BootstrapPlan.Never
                 : world.Setup.IsByNumber ? new BootstrapPlan(BootstrapKind.Expected, [], (Founders.Length / 2) + 1, Founders.Length)
                 : new BootstrapPlan(BootstrapKind.Listed, Founders),
@@ -44,6 +45,7 @@ internal sealed partial class RegisterNode
             BootstrapTiming = world.Setup.Founding,
             VoterTiming = Seats,
             SuccessionTiming = Successions,
+            TransferTiming = Transfers,
         };
     }
 }

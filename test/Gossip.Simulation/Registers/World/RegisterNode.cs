@@ -238,6 +238,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
 
         foreach (var happening in _outbox.Events)
         {
+            world.Count(happening.Kind == AgreementEventKind.Transferred, Happening.WholeTransfer);
             world.Count(happening.Kind == AgreementEventKind.Reconfigured, Happening.Replacement);
             world.Count(happening.Kind == AgreementEventKind.ReconfigurationFailed, Happening.StageFailure);
         }
@@ -270,9 +271,10 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             throw new ViolationException("codec", $"a request of {bytes.Length} bytes cannot be read");
         }
 
+        CheckSent(request);
         world.Trace.Add((ulong)world.Now);
         world.Trace.Add(bytes);
-        Call((engine, now) => engine.OnRequest(now, from, request));
+        Call((engine, now) => engine.OnRequest(now, from, world.Plant.Receive(this, request)));
     }
 
     /// <summary>Sends a reply when its record is durable. A vote counts from then on.</summary>
@@ -318,7 +320,10 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             }
         }
 
-        Call((engine, now) => engine.OnReply(now, from, reply));
+        CheckSent(reply);
+        world.Count(reply is StateChunk { Target.Revision: 0 }, Happening.RefusedTransfer);
+        world.Count(reply is StateChunk { Base.Revision: > 0, Bytes.IsEmpty: true }, Happening.DifferenceTransfer);
+        Call((engine, now) => engine.OnReply(now, from, world.Plant.Receive(this, reply)));
     }
 
     private void OnAnswer(NodeId from, byte[] bytes)
@@ -328,6 +333,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             throw new ViolationException("codec", $"an answer of {bytes.Length} bytes cannot be read");
         }
 
+        CheckSent(answer);
         var waiting = Engine.WaitingCount;
         Call((engine, now) => engine.OnAnswer(now, from, answer));
         if (answer.Verdict == Verdict.Stale && Engine.WaitingCount < waiting)
@@ -336,6 +342,14 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         }
 
         world.Count(answer.Delta is not null && Engine.WaitingCount < waiting, Happening.ReadByRound);
+    }
+
+    private static void CheckSent(object message)
+    {
+        if (WholeValue.In(message) is { State.IsLarge: true })
+        {
+            throw new ViolationException("codec", $"a large state travelled whole in a {message.GetType().Name}");
+        }
     }
 
     private void ScheduleTick()

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Tables;
 
 namespace Gossip.Simulation.Registers;
 
@@ -92,6 +93,11 @@ internal sealed record RegisterSetup
     public bool HasOnlyPassingFaults { get; init; }
 
     public TimeSpan Chaos { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>Whether the table counts as large, and so travels in chunks.</summary>
+    public bool IsLarge { get; init; }
+
+    public IRegisterFormat Format => IsLarge ? LargeTable.None : TableFormat.Instance;
 
     public bool IsDurable(int node) => DurableEvery > 0 && node % DurableEvery == 0;
 }

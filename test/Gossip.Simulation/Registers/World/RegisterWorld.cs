@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
 using Gossip.Primitives;
-using Gossip.Tables;
 
 namespace Gossip.Simulation.Registers;
 
@@ -19,6 +18,8 @@ internal sealed class RegisterWorld
         Plant = plant ?? new Plant();
         Random = new SeededRandom(setup.Seed);
         Network = new RegisterNetwork(this);
+        var values = new ValueFormat(setup.Format);
+        (Format, Records, Proposals) = (new AgreementFormat(values), new RecordFormat(values), new ProposalFormat(values));
         for (var i = 0; i < setup.Nodes; i++)
         {
             Nodes.Add(new RegisterNode(this, i, new NodeId(new UInt128(Random.NextUInt64(), Random.NextUInt64())), setup.IsDurable(i)));
@@ -41,11 +42,11 @@ internal sealed class RegisterWorld
 
     public RegisterNetwork Network { get; }
 
-    public AgreementFormat Format { get; } = new(new ValueFormat(TableFormat.Instance));
+    public AgreementFormat Format { get; }
 
-    public RecordFormat Records { get; } = new(new ValueFormat(TableFormat.Instance));
+    public RecordFormat Records { get; }
 
-    public ProposalFormat Proposals { get; } = new(new ValueFormat(TableFormat.Instance));
+    public ProposalFormat Proposals { get; }
 
     public List<RegisterNode> Nodes { get; } = [];
 

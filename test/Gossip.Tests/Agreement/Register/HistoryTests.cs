@@ -27,7 +27,7 @@ public sealed class HistoryTests
                 Sessions = value.Sessions,
                 State = value.State,
             };
-            history.Add(new ValueDelta(value.Position, [batch], null, next.Position));
+            history.Add(new ValueDelta(value.Position, [batch], null, next.Position), value.State);
             values.Add(value = next);
         }
 

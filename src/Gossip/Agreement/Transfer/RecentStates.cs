@@ -1,0 +1,27 @@
+namespace Gossip.Agreement;
+
+/// <summary>A few large states by their positions, each for a limited time. They share most of their memory with each other. Pure (no I/O or clocks).</summary>
+internal sealed class RecentStates(int capacity)
+{
+    private readonly List<(Position Position, IRegisterState State, long Until)> _states = [];
+
+    public bool IsEmpty => _states.Count == 0;
+
+    /// <summary>The states, the latest first.</summary>
+    public IEnumerable<(Position Position, IRegisterState State)> All =>
+        Enumerable.Reverse(_states).Select(static recent => (recent.Position, recent.State));
+
+    public void Add(Position position, IRegisterState state, long until)
+    {
+        if (_states.FindIndex(recent => recent.Position == position) is var index && (index >= 0 || _states.Count == capacity))
+        {
+            _states.RemoveAt(Math.Max(index, 0));
+        }
+
+        _states.Add((position, state, until));
+    }
+
+    public IRegisterState? Find(Position position) => _states.Find(recent => recent.Position == position).State;
+
+    public void Expire(long now) => _states.RemoveAll(recent => recent.Until <= now);
+}

@@ -1,0 +1,125 @@
+using System.Globalization;
+
+namespace Gossip.Agreement;
+
+/// <summary>Holds back messages whose large states this node lacks, and fetches those states, one at a time. Pure (no I/O or clocks).</summary>
+internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(Position Position, IRegisterState State)>> getOwnStates)
+{
+    private const int MaxWaiting = 32;
+
+    /// <summary>A chunk is requested again after this multiple of the time that the last one took, so that a slow link does not carry each twice.</summary>
+    private const int SlowChunkFactor = 3;
+
+    private readonly TransferTiming _timing = context.Setup.TransferTiming;
+    private readonly List<(NodeInstance From, object Message, Position Position, long Since)> _waiting = [];
+    private StateDownload? _download;
+    private ulong _lastTag;
+    private long _resendTicks;
+
+    public long NextDeadline { get; private set; } = long.MaxValue;
+
+    public bool IsFetching => _download is not null;
+
+    /// <summary>The last state that was fetched. It is the basis of the next transfer from the same sender.</summary>
+    public RecentStates Fetched { get; } = new(1);
+
+    /// <summary>Keeps a message in place of the sender's last one of that kind, unless the state of that one is being fetched.</summary>
+    public void Hold(long now, NodeInstance from, object message, Position position)
+    {
+        _waiting.RemoveAll(held =>
+            held.From.Id == from.Id && held.Message.GetType() == message.GetType() && (held.Position == position || held.Position != _download?.Target));
+        if (_waiting.Count < MaxWaiting)
+        {
+            _waiting.Add((from, message, position, now));
+        }
+    }
+
+    /// <summary>Handles a chunk. Returns the messages that waited for the state that it completes, if any. Returns null if the chunk is of no use.</summary>
+    public List<(NodeInstance From, object Message)>? OnChunk(long now, NodeId from, StateChunk chunk)
+    {
+        if (_download is not { } download || download.Sender != from || !download.Awaits(chunk))
+        {
+            return null;
+        }
+
+        _resendTicks = Math.Clamp(SlowChunkFactor * (now - download.ProgressAt), _timing.ResendInterval.Ticks, _timing.Patience.Ticks);
+        NextDeadline = now;
+        if (!download.TryAdd(now, chunk))
+        {
+            GiveUp();
+            return null;
+        }
+
+        return download.Result is { } state ? Complete(now, download, state) : [];
+    }
+
+    /// <summary>Begins the next transfer, and sends the request that is due.</summary>
+    public void Update(long now)
+    {
+        if (_download is null && _waiting.Count == 0)
+        {
+            NextDeadline = long.MaxValue;
+        }
+        else
+        {
+            Continue(now);
+        }
+    }
+
+    private void Continue(long now)
+    {
+        if (_download is { } stalled && now - stalled.ProgressAt
+            >= (_waiting.Exists(held => held.From.Id != stalled.Sender) ? _timing.Patience : _timing.Retention).Ticks)
+        {
+            GiveUp();
+        }
+
+        if (_download is null)
+        {
+            // This node repeats a question that it still has. A request to this node may not come again.
+            _waiting.RemoveAll(held => held.Message is not AcceptorRequest && now - held.Since >= _timing.Patience.Ticks);
+        }
+
+        if (_download is null && _waiting.Count > 0)
+        {
+            var (from, _, position, _) = _waiting[^1];
+            _download = new StateDownload(from.Id, ++_lastTag, position, [.. getOwnStates().Take(FetchChunk.MaxBases)], context.Setup.Format.Empty, now);
+            (NextDeadline, _resendTicks) = (now, _timing.ResendInterval.Ticks);
+        }
+
+        if (_download is null)
+        {
+            NextDeadline = long.MaxValue;
+        }
+        else if (now >= NextDeadline)
+        {
+            context.Outbox.Requests.Add((_download.Sender, _download.CreateRequest()));
+            NextDeadline = now + _resendTicks;
+            _resendTicks = Math.Min(_resendTicks * 2, _timing.Patience.Ticks);
+        }
+    }
+
+    private List<(NodeInstance From, object Message)> Complete(long now, StateDownload download, IRegisterState state)
+    {
+        if (download.IsWhole)
+        {
+            var sender = context.Peers.GetValueOrDefault(download.Sender)?.ToString() ?? $"{download.Sender}";
+            var time = TimeSpan.FromTicks(now - download.StartedAt);
+            var text = string.Create(CultureInfo.InvariantCulture, $"{download.Bytes} bytes from {sender} in {time.TotalSeconds:0.0} s");
+            context.Report(AgreementEventKind.Transferred, text);
+        }
+
+        _download = null;
+        Fetched.Add(download.Target, state, now + _timing.Retention.Ticks);
+        var ready = _waiting.FindAll(held => held.Position == download.Target);
+        _waiting.RemoveAll(held => held.Position == download.Target || held.Position == download.Requested);
+        return ready.ConvertAll(held => (held.From, WholeValue.WithState(held.Message, state)));
+    }
+
+    /// <summary>Drops the sender's messages, as the network might have. The protocol repeats what it still needs.</summary>
+    private void GiveUp()
+    {
+        _waiting.RemoveAll(held => held.From.Id == _download!.Sender);
+        _download = null;
+    }
+}

@@ -1,0 +1,172 @@
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Moves large states between nodes, beneath the messages of the agreement. A message leaves with a <see cref="StatePlaceholder"/>. The receiver holds it back
+/// until it has the state of that position: one that it already has, or one that it fetches from the sender in chunks. Pure (no I/O or clocks).
+/// </summary>
+/// <remarks>
+/// A position identifies its state, so the agreement sees the original message, only later or never. Paxos allows both, and its rounds go on meanwhile. The
+/// sender sends only the difference from a state that both have, so a voter that is still behind after one transfer catches up with a shorter one.
+/// </remarks>
+internal sealed class StateTransfer
+{
+    /// <summary>The number of the acceptor's last states that are kept. They cover the few rounds by which healthy voters differ.</summary>
+    private const int MaxRecent = 32;
+
+    private const int MaxSenders = 32;
+
+    private readonly AgreementContext _context;
+    private readonly TransferTiming _timing;
+    private readonly Dictionary<NodeId, StateSender> _senders = [];
+    private readonly RecentStates _recent = new(MaxRecent);
+    private readonly StateReceiver _receiver;
+    private RegisterValue? _accepted;
+    private long _cleanUpAt = long.MaxValue;
+
+    public StateTransfer(AgreementContext context) =>
+        (_context, _timing, _receiver) = (context, context.Setup.TransferTiming, new StateReceiver(context, GetOwnStates));
+
+    public long NextDeadline => Math.Min(_receiver.NextDeadline, _cleanUpAt);
+
+    /// <summary>Whether this node is fetching a state, and so cannot vote on the latest one yet.</summary>
+    public bool IsFetching => _receiver.IsFetching;
+
+    /// <summary>Gets a received message as the agreement may see it now, or null if the message must wait for its state.</summary>
+    public T? Admit<T>(long now, NodeInstance from, T message)
+        where T : class
+    {
+        if (WholeValue.In(message) is not { State: StatePlaceholder } value)
+        {
+            return message;
+        }
+
+        if ((Find(value.Position) ?? _senders.GetValueOrDefault(from.Id)?.FindOffer(value.Position)) is { } state)
+        {
+            return WholeValue.WithState(message, state);
+        }
+
+        var (own, ownBallot) = (_context.Acceptor.Value, _context.Acceptor.AcceptedBallot);
+        var isOwnEpoch = own is { Configuration.Epoch: > 0 } && own.GetRegisterId(default) == value.GetRegisterId(default);
+        if (message is Promise promise && isOwnEpoch && promise.Accepted < ownBallot && ownBallot < promise.Ballot)
+        {
+            // A proposer may build on any earlier proposal that is at least as high as all that its majority reports. So the old value is not needed.
+            return (T)(object)(promise with { Accepted = ownBallot, Delta = ValueDelta.Of(own!), Note = null });
+        }
+
+        if (message is Report report && isOwnEpoch && report.Accepted < ownBallot)
+        {
+            return (T)(object)(report with { Delta = null }); // a reader has no use for the value of a voter that is behind its own
+        }
+
+        _receiver.Hold(now, from, message, value.Position);
+        return null;
+    }
+
+    /// <summary>Sends a chunk. Returns false if the request was not the next one of a transfer.</summary>
+    public bool OnFetch(long now, NodeInstance from, FetchChunk request)
+    {
+        var sender = _senders.GetValueOrDefault(from.Id) ?? new StateSender(_timing, _context.Setup.Format.Empty);
+        if (sender.OnFetch(now, from, request, Find) is not { } chunk)
+        {
+            return false;
+        }
+
+        _context.Outbox.Replies.Add(new GatedReply(from, chunk with { From = _context.Setup.Acceptor, Tag = request.Tag }, null, null));
+        return chunk.Target != Position.None;
+    }
+
+    /// <inheritdoc cref="StateReceiver.OnChunk"/>
+    public List<(NodeInstance From, object Message)>? OnChunk(long now, NodeId from, StateChunk chunk) => _receiver.OnChunk(now, from, chunk);
+
+    /// <summary>Takes the large states out of the outbox, and continues the transfers. Call it at the end of each call to the engine.</summary>
+    public void Update(long now)
+    {
+        if (_context.Acceptor.Value is { State.IsLarge: true } value && !ReferenceEquals(value, _accepted))
+        {
+            _recent.Add(value.Position, value.State, now + _timing.Retention.Ticks);
+            _context.Proposer.ForgetBefore(value);
+        }
+
+        _accepted = _context.Acceptor.Value;
+        _receiver.Update(now);
+        var outbox = _context.Outbox;
+        for (; outbox.Sendable.Requests < outbox.Requests.Count; outbox.Sendable.Requests++)
+        {
+            var (to, request) = outbox.Requests[outbox.Sendable.Requests];
+            outbox.Requests[outbox.Sendable.Requests] = (to, Offer(now, to, request));
+        }
+
+        for (; outbox.Sendable.Replies < outbox.Replies.Count; outbox.Sendable.Replies++)
+        {
+            var gated = outbox.Replies[outbox.Sendable.Replies];
+            outbox.Replies[outbox.Sendable.Replies] = gated.Reply is null ? gated : gated with { Reply = Offer(now, gated.To.Id, gated.Reply) };
+        }
+
+        for (; outbox.Sendable.Answers < outbox.Answers.Count; outbox.Sendable.Answers++)
+        {
+            var answer = outbox.Answers[outbox.Sendable.Answers];
+            outbox.Answers[outbox.Sendable.Answers] = Offer(now, answer.Id.Session.Id, answer);
+        }
+
+        CleanUp(now);
+    }
+
+    private T Offer<T>(long now, NodeId to, T message)
+        where T : class
+    {
+        if (WholeValue.In(message) is not { State.IsLarge: true } value)
+        {
+            return message;
+        }
+
+        if (!_senders.TryGetValue(to, out var sender))
+        {
+            if (_senders.Count == MaxSenders)
+            {
+                _senders.Remove(_senders.MinBy(static other => other.Value.Until).Key);
+            }
+
+            sender = _senders[to] = new StateSender(_timing, _context.Setup.Format.Empty);
+        }
+
+        sender.Offer(now, value);
+        return WholeValue.WithState(message, StatePlaceholder.Instance);
+    }
+
+    private IRegisterState? Find(Position position) => GetOwnStates().FirstOrDefault(own => own.Position == position).State;
+
+    /// <summary>Lists the large states that this node has, the best basis for a transfer first.</summary>
+    private IEnumerable<(Position Position, IRegisterState State)> GetOwnStates()
+    {
+        RegisterValue?[] values = [_context.Acceptor.Value, _context.Acceptor.Staged, _context.Known, _context.Acceptor.PreviousValue];
+        return _receiver.Fetched.All
+            .Concat(values.OfType<RegisterValue>().Where(static value => value.State.IsLarge).SelectMany(PositionsOf))
+            .Concat(_recent.All);
+
+        // The first value of the next epoch has the same state as a sealed value.
+        static IEnumerable<(Position, IRegisterState)> PositionsOf(RegisterValue value) => value.NextConfiguration is { } next
+            ? [(value.Position, value.State), (value.Position.StartOfNextEpoch(next), value.State)]
+            : [(value.Position, value.State)];
+    }
+
+    /// <summary>Drops the states that no transfer has needed for a while, so that an idle node holds only its current one.</summary>
+    private void CleanUp(long now)
+    {
+        if (now >= _cleanUpAt)
+        {
+            _recent.Expire(now);
+            _receiver.Fetched.Expire(now);
+            foreach (var (node, _) in _senders.Where(sender => sender.Value.Until <= now))
+            {
+                _senders.Remove(node);
+            }
+
+            _cleanUpAt = long.MaxValue;
+        }
+
+        if (_cleanUpAt == long.MaxValue && (_senders.Count > 0 || !_recent.IsEmpty || !_receiver.Fetched.IsEmpty))
+        {
+            _cleanUpAt = now + _timing.Patience.Ticks;
+        }
+    }
+}
