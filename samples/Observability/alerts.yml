@@ -39,3 +39,8 @@ groups:
         expr: sum(increase(gossip_locks_lost_total[10m])) > 0
         annotations:
           summary: A node lost a lock. It was cut off from the voters, or paused.
+      - alert: GossipStoreNearlyFull
+        expr: max by (gossip_share) (gossip_store_size_bytes / gossip_store_max_size_bytes) > 0.8
+        for: 5m
+        annotations:
+          summary: The share {{ $labels.gossip_share }} of the store is 80 % full. The health check and 'gossip table status' name the remedy.

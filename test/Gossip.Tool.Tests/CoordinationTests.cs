@@ -1,3 +1,4 @@
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tool.Tests;
@@ -47,6 +48,15 @@ public sealed class CoordinationTests(ToolCluster cluster) : IClassFixture<ToolC
         var result = await cluster.RunAsync("leader", "billing", "--", "/bin/sh", "-c", $"test \"${LockVerb.TokenVariable}\" -gt 0 && exit 7");
 
         Assert.True(result.ExitCode == 7, result.ToString());
+    }
+
+    [Fact]
+    public async Task Status_shows_the_shares_of_the_store()
+    {
+        await cluster.First.Store.SetAsync("used", "yes", Token);
+
+        await Awaiting.UntilAsync(async () =>
+            (await cluster.RunAsync("table", "status")).Output.Contains("grain-state", StringComparison.Ordinal));
     }
 
     [Fact]

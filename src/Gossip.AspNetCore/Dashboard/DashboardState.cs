@@ -42,13 +42,14 @@ internal sealed record DashboardMember(
         activity?.Probed is { } probed ? DashboardJson.FormatId(probed) : null);
 }
 
-internal sealed record DashboardTable(bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<DashboardVoter> Voters)
+internal sealed record DashboardTable(bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<DashboardVoter> Voters, StoreUsage? Store)
 {
     public static DashboardTable Of(TableStatus status) => new(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
         [.. status.Voters.Select(voter =>
             new DashboardVoter(
-                DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))]);
+                DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))],
+        status.StoreUsage);
 }
 
 internal sealed record DashboardVoter(string Id, string Name, string? Address, string State, bool? IsDurable);

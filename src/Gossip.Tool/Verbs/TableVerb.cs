@@ -24,7 +24,7 @@ internal static class TableVerb
         var locksOption = LocksOption();
         return new Verb(
             "status",
-            "Show which members vote on the table, and whether a majority of them is available.",
+            "Show which members vote on the table, whether a majority of them is available, and how full the store is.",
             RunAsync,
             "gossip table status",
             "gossip table status --locks --json")
@@ -62,9 +62,33 @@ internal static class TableVerb
                 new("ADDRESS", static voter => voter.Address?.ToString()),
                 new("STATE", static voter => voter.State.ToString()),
                 new("ON DISK", static voter => voter.IsDurable switch { true => "yes", false => "no", null => "" }));
+            ShowUsage(call, status.StoreUsage);
             return !status.HasQuorum ? ExitCode.Unavailable
                 : problem is null ? ExitCode.Success
                 : throw new ToolException(ExitCode.Unavailable, problem); // a majority looks alive, but the read failed
+        }
+    }
+
+    private static void ShowUsage(Call call, StoreUsage? usage)
+    {
+        if (usage is null || call.Output.IsJson)
+        {
+            return;
+        }
+
+        call.Output.TableIfText(
+            usage.Shares,
+            new("SHARE OF THE STORE", static share => share.Name),
+            new("BYTES", static share => share.Size.ToString(CultureInfo.InvariantCulture)),
+            new("LIMIT", static share => share.Limit.ToString(CultureInfo.InvariantCulture)),
+            new("FULL", static share => string.Create(CultureInfo.InvariantCulture, $"{share.Percent} %")));
+        if (usage.Warning.Length > 0)
+        {
+            call.Output.Line(usage, usage.Warning);
+        }
+        else if (usage is { IsLarge: false, OutdatedNodes.IsEmpty: false })
+        {
+            call.Output.Line(usage, $"The store keeps its smaller limits until these nodes are updated: {string.Join(", ", usage.OutdatedNodes)}.");
         }
     }
 

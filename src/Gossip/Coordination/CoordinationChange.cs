@@ -31,7 +31,7 @@ internal abstract partial record CoordinationChange
     /// Sets <see cref="Floor"/> if this operation can be the first one applied to a register. Other client operations need an existing lease, so they cannot be
     /// first. The floor is set even if this node knows an existing register, because that register may since have been replaced by a new one.
     /// </summary>
-    public CoordinationChange WithFloor(long floor) => this is OpenLease or WriteStore or RaiseVersion ? this with { Floor = floor } : this;
+    public CoordinationChange WithFloor(long floor) => this is OpenLease or WriteStore or RaiseVersion or EnlargeStore ? this with { Floor = floor } : this;
 }
 
 /// <summary>Opens a node's lease. When the lease ends, the node loses all its locks.</summary>
@@ -108,6 +108,20 @@ internal sealed record WriteStore(
     [Field(19)]
     internal bool HasTimeToLive => Edits.Any(static edit => edit is SetEntry { TimeToLive.Ticks: > 0 });
 
+    /// <summary>The first edit whose value only a large store accepts, or null.</summary>
+    public SetEntry? FindLargeValue()
+    {
+        foreach (var edit in Edits)
+        {
+            if (edit is SetEntry { Value.Length: > SmallValueBytes } set)
+            {
+                return set;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Reads one edit, and refuses a second edit of the same key.</summary>
     internal static bool TryReadEdits(ReadOnlySpan<byte> bytes, ImmutableArray<StoreEdit>.Builder edits)
     {
@@ -148,6 +162,10 @@ internal sealed record RaiseVersion([Field(3, Max = MaxNumber)] long Above) : Co
 {
     public bool IsWellFormed() => Above < MaxNumber / 2;
 }
+
+/// <summary>Makes the store large, for good. Older library versions can neither apply this operation nor read the state after it.</summary>
+[WireKind(10)]
+internal sealed record EnlargeStore : CoordinationChange;
 
 /// <summary>The sharing rules of a lock.</summary>
 /// <param name="Permits">How many non-shared requests can hold the lock at the same time. All requests for one lock must use the same number.</param>

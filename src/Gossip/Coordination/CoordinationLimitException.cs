@@ -4,8 +4,8 @@ using Gossip.Coordination;
 namespace Gossip;
 
 /// <summary>
-/// Thrown when a lock name, a key, a value or a transaction exceeds its limit, or the store is full. Also thrown when a lock's number of permits is out of
-/// range. Nothing was changed.
+/// Thrown when a lock name, a key, a value or a transaction exceeds its limit, or a share of the store is full. Also thrown when a lock's number of permits
+/// is out of range. Nothing was changed.
 /// </summary>
 public sealed class CoordinationLimitException : GossipException
 {
@@ -19,16 +19,22 @@ public sealed class CoordinationLimitException : GossipException
     /// <summary>The limit, in the same unit.</summary>
     public long Limit { get; }
 
+    /// <summary>Whether a text that is not empty can be the name of a lock or the key of an entry.</summary>
+    internal static bool IsValidName(string name) =>
+        Encoding.UTF8.GetByteCount(name) <= CoordinationLimits.MaxNameBytes && !name.EnumerateRunes().Contains(Rune.ReplacementChar);
+
     /// <summary>Checks the name of a lock or the key of an entry.</summary>
     internal static string ValidateName(string name, string subject)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
+        if (IsValidName(name))
+        {
+            return name;
+        }
+
         var size = Encoding.UTF8.GetByteCount(name);
-        return size > CoordinationLimits.MaxNameBytes
-            ? throw new CoordinationLimitException($"The number of UTF-8 bytes in {subject}", size, CoordinationLimits.MaxNameBytes, "Use shorter text.")
-            : name.EnumerateRunes().Contains(Rune.ReplacementChar)
-                ? throw new ArgumentException(
-                    $"The text is not valid Unicode or contains U+FFFD, so it cannot be used as {subject}. Use different text.", nameof(name))
-            : name;
+        throw size > CoordinationLimits.MaxNameBytes
+            ? new CoordinationLimitException($"The number of UTF-8 bytes in {subject}", size, CoordinationLimits.MaxNameBytes, "Use shorter text.")
+            : new ArgumentException($"The text is not valid Unicode or contains U+FFFD, so it cannot be used as {subject}. Use different text.", nameof(name));
     }
 }

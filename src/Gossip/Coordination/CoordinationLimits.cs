@@ -1,20 +1,34 @@
 namespace Gossip.Coordination;
 
 /// <summary>The limits of the locks and the store. They are enforced when an operation is decoded and applied, so every voter checks them.</summary>
+/// <remarks>
+/// A store begins small, with the limits of older library versions, and becomes large by an <see cref="EnlargeStore"/>. All voters must apply the same limits,
+/// so other numbers need another such step.
+/// </remarks>
 internal static class CoordinationLimits
 {
     /// <summary>The longest key of an entry and the longest name of a lock, in bytes of UTF-8.</summary>
     public const int MaxNameBytes = 512;
 
-    /// <summary>The largest value in bytes.</summary>
-    public const int MaxValueBytes = 64 * 1024;
+    /// <summary>The largest value of a large store, in bytes.</summary>
+    public const int MaxValueBytes = 1024 * 1024;
+
+    /// <summary>The largest value of a small store, in bytes.</summary>
+    public const int SmallValueBytes = 64 * 1024;
+
+    /// <summary>The maximum size of all entries of a large store, in bytes. <see cref="ShareSizes"/> divides it.</summary>
+    public const int LargeStoreBytes = 64 * 1024 * 1024;
+
+    /// <summary>The maximum size of all entries of a small store, in bytes. One transaction can be this large in either store.</summary>
+    public const int SmallStoreBytes = MaxBytes - LockReserve;
 
     /// <summary>
-    /// The maximum size in bytes of all leases, locks and entries together. They must fit in one 4 MiB frame, along with the stored results of recent changes.
+    /// The maximum size in bytes of all leases and locks. The entries of a small store count too, because that state must fit in one 4 MiB frame, along with
+    /// the stored results of recent changes.
     /// </summary>
     public const int MaxBytes = 3 * 1024 * 1024;
 
-    /// <summary>The part of <see cref="MaxBytes"/> that is reserved for leases and locks, so that they still work when the store is full.</summary>
+    /// <summary>The part of <see cref="MaxBytes"/> that is reserved for leases and locks, so that they still work when a small store is full.</summary>
     public const int LockReserve = 256 * 1024;
 
     /// <summary>The maximum number of changes in one transaction. The same limit applies separately to its conditions.</summary>

@@ -8,7 +8,7 @@ namespace Gossip.Coordination;
 /// <param name="Version">The version of the state after the operation. Entries that the operation wrote have this version.</param>
 /// <param name="Number">
 /// A number whose meaning depends on the operation. It is the number of a new lease, the fencing token of a granted lock, or the sum after an
-/// <see cref="AddToEntry"/>.
+/// <see cref="AddToEntry"/>. It is 1 after the <see cref="EnlargeStore"/> that made the store large.
 /// </param>
 [WireMessage]
 internal sealed partial record CoordinationResult(
@@ -17,6 +17,10 @@ internal sealed partial record CoordinationResult(
     /// <summary>After a <see cref="RenewLease"/>: the locks that the lease holds, and was granted after <see cref="RenewLease.ListsAfter"/>.</summary>
     [Field(4)]
     public ImmutableArray<LockGrant> HeldLocks { get; init; } = [];
+
+    /// <summary>After a write to a large store that was refused or has evicted entries: the details. Null otherwise.</summary>
+    [Field(32)]
+    public ShareResult? Share { get; init; }
 
     /// <summary>Reads one grant. A malformed grant does not spoil the result: its fields before the damage count.</summary>
     private static bool TryReadHeldLocks(ReadOnlySpan<byte> bytes, ImmutableArray<LockGrant>.Builder held)
@@ -36,6 +40,17 @@ internal sealed partial record CoordinationResult(
     }
 
     private bool IsWellFormed() => Outcome <= CoordinationOutcome.Unsupported;
+}
+
+/// <summary>The effect of a write on a share of a large store.</summary>
+/// <param name="Kind">The share.</param>
+/// <param name="Size">The size in bytes that a refused write would have given the share.</param>
+/// <param name="Limit">The limit that refused the write, in bytes.</param>
+/// <param name="Evicted">The number of entries that were removed to make room.</param>
+[WireMessage]
+internal sealed partial record ShareResult([Field(1)] ShareKind Kind, [Field(2)] int Size = 0, [Field(3)] int Limit = 0, [Field(4)] int Evicted = 0)
+{
+    private bool IsWellFormed() => Kind is >= ShareKind.Application and <= ShareKind.Locks;
 }
 
 /// <summary>The outcome of an operation. The numeric values are part of the wire format.</summary>
@@ -60,7 +75,7 @@ internal enum CoordinationOutcome
 
     /// <summary>
     /// A limit of <see cref="CoordinationLimits"/> would be exceeded. For leases and locks, <see cref="CoordinationResult.Number"/> is the size in bytes that
-    /// the state would have reached.
+    /// the limit would have had to allow.
     /// </summary>
     Full = 5,
 

@@ -69,6 +69,12 @@ internal sealed record CoordinationState : IRegisterState
     /// <summary>The size in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it, excluding the store's change log.</summary>
     public int Bytes => Locks.Bytes + Store.Bytes + Unknown.Length;
 
+    /// <summary>The size of each share.</summary>
+    public ShareSizes Shares => Store.Shares.Sizes with { Locks = Locks.Bytes };
+
+    /// <summary>The size that <see cref="CoordinationLimits.MaxBytes"/> limits when a lease or a lock is added.</summary>
+    private int LockBytes => IsLarge ? Locks.Bytes : Bytes;
+
     /// <summary>Finds an entry of the store.</summary>
     public StoredEntry? Find(string key) => Store.Find(key);
 
@@ -87,7 +93,10 @@ internal sealed record CoordinationState : IRegisterState
     public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
     {
         var operationResult = new CoordinationResult(CoordinationOutcome.Unsupported, Version);
-        var after = OperationFormat.TryRead(change, out var operation) ? Apply(operation, out operationResult) : this;
+
+        // Older library versions cannot decode a large value, so a small store treats it as they do.
+        var isSupported = OperationFormat.TryRead(change, out var operation) && (IsLarge || (operation as WriteStore)?.FindLargeValue() is null);
+        var after = isSupported ? Apply(operation, out operationResult) : this;
         result = OperationFormat.Encode(operationResult);
         return after;
     }
@@ -142,6 +151,7 @@ internal sealed record CoordinationState : IRegisterState
             ReleaseLock release => baseState.Release(release),
             WriteStore write => baseState.Write(write),
             RaiseVersion raise => (Math.Max(raise.Above + 1, raise.Floor) is var first && first > Version ? StartAtVersion(first) : this).WithResult(),
+            EnlargeStore => IsLarge ? WithResult() : (baseState with { IsLarge = true, Version = baseState.Version + 1 }).WithResult(number: 1),
             AdvanceTime time => baseState.Advance(time).WithResult(),
             RestoreState restore =>
                 Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),
@@ -173,7 +183,7 @@ internal sealed record CoordinationState : IRegisterState
             LongestLease = open.Duration > LongestLease ? open.Duration : LongestLease,
             Locks = state.Locks.AddLease(new NodeLease(open.Owner, open.Duration, open.Address) { Watches = open.Watches }, number),
         };
-        return after.Bytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.Bytes) : after.WithResult(number: number);
+        return after.LockBytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.LockBytes) : after.WithResult(number: number);
     }
 
     private (CoordinationState After, CoordinationResult Result) Watch(SetWatching watch) => Locks.Leases.ContainsKey(watch.Lease)
@@ -207,7 +217,7 @@ internal sealed record CoordinationState : IRegisterState
         var version = Version;
         var locks = Locks.Add(request.Name, request.Terms, new LockRequest(request.Lease, request.Request, request.Terms.IsShared), ref version);
         var after = this with { Version = version, Locks = locks };
-        return after.Bytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.Bytes)
+        return after.LockBytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.LockBytes)
             : locks.Locks[request.Name].Holders.ContainsKey(version) ? after.WithResult(number: version)
             : after.WithResult(CoordinationOutcome.Waiting);
     }
@@ -293,12 +303,29 @@ internal sealed record CoordinationState : IRegisterState
             }
         }
 
-        if (store.Bytes > Store.Bytes && store.Bytes + Unknown.Length + Math.Max(Locks.Bytes, CoordinationLimits.LockReserve) > CoordinationLimits.MaxBytes)
+        return ReferenceEquals(store, Store) ? WithResult() : IsLarge ? CommitToLarge(store, version, sum) : CommitToSmall(store, version, sum);
+    }
+
+    private (CoordinationState After, CoordinationResult Result) CommitToSmall(StoreEntries store, long version, long sum) =>
+        store.Bytes > Store.Bytes && store.Bytes + Unknown.Length + Math.Max(Locks.Bytes, CoordinationLimits.LockReserve) > CoordinationLimits.MaxBytes
+            ? WithResult(CoordinationOutcome.Full)
+            : (this with { Version = version, Store = store }).WithResult(number: sum);
+
+    private (CoordinationState After, CoordinationResult Result) CommitToLarge(StoreEntries store, long version, long sum)
+    {
+        if (store.Shares.Sizes.FindExcess(Store.Shares.Sizes) is { } excess)
         {
-            return WithResult(CoordinationOutcome.Full);
+            return (this, new CoordinationResult(CoordinationOutcome.Full, Version) { Share = excess });
         }
 
-        return ReferenceEquals(store, Store) ? WithResult() : (this with { Version = version, Store = store }).WithResult(number: sum);
+        var evicted = 0;
+        for (; store.Shares.NextToEvict is { } key; evicted++)
+        {
+            store = store.Remove(key, version);
+        }
+
+        var share = evicted == 0 ? null : new ShareResult(ShareKind.Cache, Evicted: evicted);
+        return (this with { Version = version, Store = store }, new CoordinationResult(CoordinationOutcome.Done, version, sum) { Share = share });
     }
 
     private bool IsSatisfied(in StoreCondition condition) => condition.Kind switch
@@ -310,10 +337,10 @@ internal sealed record CoordinationState : IRegisterState
         _ => false,
     };
 
-    /// <summary>Drops the oldest changes from the store's change log, so that the whole state stays within its size limit.</summary>
+    /// <summary>Drops the oldest changes from the store's change log, so that the log and a small state stay within their limits.</summary>
     private CoordinationState TrimChangeLog()
     {
-        var log = Store.Log.Trim(CoordinationLimits.MaxBytes - Bytes, entry => Find(entry.Key)?.Version == entry.Version);
+        var log = Store.Log.Trim(IsLarge ? int.MaxValue : CoordinationLimits.MaxBytes - Bytes, entry => Find(entry.Key)?.Version == entry.Version);
         return ReferenceEquals(log, Store.Log) ? this : this with { Store = Store with { Log = log } };
     }
 }

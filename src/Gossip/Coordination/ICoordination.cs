@@ -9,6 +9,9 @@ namespace Gossip.Coordination;
 /// </remarks>
 internal interface ICoordination
 {
+    /// <summary>Whether the store is small, and nodes of older library versions keep it from growing.</summary>
+    bool IsHeldSmall { get; }
+
     /// <summary>Requests a lock, and waits in the lock's queue until this node holds it.</summary>
     /// <param name="name">The name of the lock: 1 to <see cref="CoordinationLimits.MaxNameBytes"/> bytes of UTF-8.</param>
     /// <param name="terms">The sharing rules of the lock.</param>
@@ -33,7 +36,8 @@ internal interface ICoordination
     /// </summary>
     IAsyncEnumerable<StorePage> ListAsync(string prefix, CancellationToken cancellationToken);
 
-    /// <summary>Writes to the store. The write is applied at most once, even if it is sent several times.</summary>
+    /// <summary>Writes to the store. The write is applied at most once, even if it is sent several times. A small store grows if it must.</summary>
+    /// <exception cref="CoordinationLimitException">The write needs a large store, and not all nodes support that.</exception>
     /// <returns>
     /// The result. Its outcome is <see cref="CoordinationOutcome.Done"/>, <see cref="CoordinationOutcome.Refused"/>, or another value that says why the write
     /// failed.

@@ -80,5 +80,7 @@ internal readonly record struct EngineEvent(EngineEventKind Kind)
 
     public ulong Generation { get; init; }
 
+    public NodeFeatures Features { get; init; }
+
     public ReadOnlyMemory<byte> Payload { get; init; }
 }

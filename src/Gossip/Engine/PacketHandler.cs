@@ -189,7 +189,7 @@ internal sealed class PacketHandler(
     {
         if (statement.IsClient && statement.Subject == from && source.IsStream)
         {
-            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = from });
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = from, Features = statement.Features });
         }
 
         if (rules.IsKnown(statement, out var known))

@@ -13,7 +13,8 @@ namespace Gossip.Hosting;
 /// If the node has a table (<see cref="GossipOptions.Table"/>), the check also reports whether calls to the table can succeed, judging by local knowledge only.
 /// The result is unhealthy if the table does not exist yet, or if no majority of its voters is available. If the missing nodes have not started yet, the
 /// result is degraded instead. It is also degraded if a majority is available but some voters are not, because one more failure may stop the table. The same
-/// rules apply to the lock store, once the cluster uses it. Use this as a readiness check, not as a liveness check: a restart fixes none of these states.
+/// rules apply to the lock store, once the cluster uses it. The result is also degraded while a share of the store is 80 % full. Use this as a readiness
+/// check, not as a liveness check: a restart fixes none of these states.
 /// </remarks>
 internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
 {
@@ -32,6 +33,16 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             return context.Failed($"The gossip node cannot recover by itself. Restart the process. {fault.Message}", fault);
         }
 
+        var table = node.TableOrNull is null ? null : await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
+        var result = await CheckAsync(context, runtime, table, cancellationToken).ConfigureAwait(false);
+        var status = result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status;
+        return table?.StoreUsage is { Warning.Length: > 0 } usage
+            ? new HealthCheckResult(status, $"{result.Description} {usage.Warning}", result.Exception, result.Data)
+            : result;
+    }
+
+    private async Task<HealthCheckResult> CheckAsync(HealthCheckContext context, NodeRuntime runtime, TableStatus? table, CancellationToken cancellationToken)
+    {
         var score = await node.GetHealthScoreAsync(cancellationToken).ConfigureAwait(false);
         var view = node.View;
         var present = view.Present.Count();
@@ -44,9 +55,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             ["dead"] = view.InState(MemberState.Dead).Count(),
             ["healthScore"] = score,
         };
-        if (node.TableOrNull is not null)
+        if (table is not null)
         {
-            var table = await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
             data["tableEpoch"] = table.Epoch;
             data["tableVoters"] = data["tableAcceptors"] = table.Voters.Length; // monitors may read the released names
             data["tableVotersServing"] = data["tableAcceptorsServing"] = table.Voters.Length - table.MissingVoters;

@@ -118,9 +118,8 @@ public static class GossipServiceCollectionExtensions
     /// <param name="services">The service collection. It must also contain a gossip node, or a silo that uses gossip clustering.</param>
     /// <returns>The service collection.</returns>
     /// <remarks>
-    /// A value can have at most 65 512 bytes, and the whole store holds 2.8 MB. When the store is full, writes throw a
-    /// <see cref="CoordinationLimitException"/>. If no expiration is set, an entry expires after an hour. Each read queries the voters (the nodes that
-    /// replicate the store), so it never returns a stale value.
+    /// A value can have at most 1 048 552 bytes. The cache holds 4 MiB, and then evicts the entries that were written or renewed longest ago. If no
+    /// expiration is set, an entry expires after an hour. Each read queries the voters (the nodes that replicate the store), so it is never stale.
     /// </remarks>
     public static IServiceCollection AddGossipDistributedCache(this IServiceCollection services)
     {

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Gossip.Coordination;
 using Gossip.Primitives;
 using Microsoft.Extensions.Caching.Distributed;
 
@@ -7,12 +9,12 @@ namespace Gossip.Hosting;
 /// <summary>A distributed cache backed by the cluster's key-value store. The synchronous methods block the calling thread.</summary>
 internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistributedCache
 {
-    /// <summary>The prefix of all cache keys, which keeps them from colliding with other keys in the store.</summary>
-    private const string Prefix = "cache/";
+    /// <summary>The prefix of the entries whose keys are hashes.</summary>
+    private const string HashPrefix = ShareKinds.CachePrefix + "#sha256/";
 
     /// <summary>
-    /// The size of the header that precedes a cached value. The header holds the sliding expiration, the absolute expiration and the time of the last
-    /// write. Each is in ticks, or 0 if it is not set.
+    /// The size of the header that precedes a cached value. The header holds the sliding expiration, the absolute expiration, and the time from which the
+    /// sliding expiration counts. Each is in ticks, or 0 if it is not set.
     /// </summary>
     private const int HeaderSize = 3 * sizeof(long);
 
@@ -47,7 +49,27 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => BlockingCall.Run(() => SetAsync(key, value, options));
 
-    private static string GetStoreKey(string key) => Prefix + (key ?? throw new ArgumentNullException(nameof(key)));
+    /// <summary>Gets the key in the store. Where possible it is the key itself, as in older library versions, and otherwise a hash.</summary>
+    private static string GetStoreKey(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        var plain = ShareKinds.CachePrefix + key;
+        if (CoordinationLimitException.IsValidName(plain) && !plain.StartsWith(HashPrefix, StringComparison.Ordinal))
+        {
+            return plain;
+        }
+
+        var units = new byte[key.Length * sizeof(char)]; // an encoding would give all lone surrogates the same bytes
+        for (var i = 0; i < key.Length; i++)
+        {
+            BinaryPrimitives.WriteUInt16LittleEndian(units.AsSpan(i * sizeof(char)), key[i]);
+        }
+
+        return HashPrefix + Convert.ToHexStringLower(SHA256.HashData(units));
+    }
+
+    /// <summary>Gets how long after a write a sliding expiration begins to count. So reads in that time need no write to renew it.</summary>
+    private static long GetGrace(TimeSpan sliding) => Math.Min(sliding.Ticks, GossipStore.MaxTimeToLive.Ticks) / 10;
 
     /// <summary>Reads an entry and renews its sliding expiration, if it has one.</summary>
     private async Task<ReadOnlyMemory<byte>?> GetAndRefreshAsync(string key, CancellationToken token)
@@ -67,8 +89,8 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
             return null; // the store may still hold an expired entry, because its clock stops while it has no majority
         }
 
-        // The entry is renewed only after a tenth of its sliding expiration has passed, so that most reads cause no write.
-        if (sliding > TimeSpan.Zero && Math.Abs(age) > sliding.Ticks / 10)
+        // An age below that of a fresh entry comes from a writer whose clock is ahead.
+        if (sliding > TimeSpan.Zero && (age > 0 || age < -2 * GetGrace(sliding)))
         {
             await WriteAsync(key, value, sliding, absoluteExpiration, entry.Version, token).ConfigureAwait(false);
         }
@@ -76,17 +98,22 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         return value;
     }
 
-    private Task<StoreEntry?> WriteAsync(
-        string key, ReadOnlyMemory<byte> value, TimeSpan sliding, long absoluteExpiration, long? ifVersion, CancellationToken token)
+    private async Task WriteAsync(string key, ReadOnlyMemory<byte> value, TimeSpan sliding, long absoluteExpiration, long? ifVersion, CancellationToken token)
     {
-        var now = time.GetUtcNow().Ticks;
-        var remainingTicks = absoluteExpiration == 0 ? sliding.Ticks : absoluteExpiration - now;
-        var lifetime = Math.Clamp(sliding > TimeSpan.Zero ? Math.Min(sliding.Ticks, remainingTicks) : remainingTicks, 1, GossipStore.MaxTimeToLive.Ticks);
+        var storeKey = GetStoreKey(key);
+        if (ifVersion is null)
+        {
+            await store.MakeRoomForCacheAsync(CoordinationLimits.Overhead + storeKey.Length + HeaderSize + value.Length, token).ConfigureAwait(false);
+        }
+
+        var (now, grace, lifetime) = (time.GetUtcNow().Ticks, GetGrace(sliding), GossipStore.MaxTimeToLive.Ticks);
+        lifetime = sliding > TimeSpan.Zero ? Math.Min(lifetime - grace, sliding.Ticks) + grace : lifetime;
+        lifetime = absoluteExpiration > 0 ? Math.Clamp(absoluteExpiration - now, 1, lifetime) : lifetime;
         var entry = new byte[HeaderSize + value.Length];
         BinaryPrimitives.WriteInt64LittleEndian(entry, sliding.Ticks);
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(sizeof(long)), absoluteExpiration);
-        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(2 * sizeof(long)), now);
+        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(2 * sizeof(long)), now + grace);
         value.CopyTo(entry.AsMemory(HeaderSize));
-        return store.SetAsync(GetStoreKey(key), entry, new SetOptions { IfVersion = ifVersion, TimeToLive = TimeSpan.FromTicks(lifetime) }, token);
+        await store.SetAsync(storeKey, entry, new SetOptions { IfVersion = ifVersion, TimeToLive = TimeSpan.FromTicks(lifetime) }, token).ConfigureAwait(false);
     }
 }

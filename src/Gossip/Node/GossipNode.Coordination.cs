@@ -56,7 +56,13 @@ public sealed partial class GossipNode
     public async Task<TableStatus?> GetCoordinationStatusAsync(CancellationToken cancellationToken = default)
     {
         _context.GetRunningRuntime(nameof(GetCoordinationStatusAsync));
-        return Coordination.Host is { } host ? await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) : null;
+        if (Coordination.Host is not { } host)
+        {
+            return null;
+        }
+
+        await Coordination.Monitor.RefreshAsync(host.Agreement, cancellationToken).ConfigureAwait(false);
+        return await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) with { StoreUsage = Coordination.Monitor.Usage };
     }
 
     private async ValueTask<ICoordination> GetCoordinationAsync(CancellationToken cancellationToken)

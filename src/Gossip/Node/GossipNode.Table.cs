@@ -23,7 +23,8 @@ public sealed partial class GossipNode
     {
         _context.GetRunningRuntime(nameof(GetTableStatusAsync));
         var status = await GetTable().Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false);
-        return status with { Coordination = await GetCoordinationStatusAsync(cancellationToken).ConfigureAwait(false) };
+        var coordination = await GetCoordinationStatusAsync(cancellationToken).ConfigureAwait(false);
+        return status with { Coordination = coordination, StoreUsage = coordination?.StoreUsage ?? Coordination.Monitor.Usage };
     }
 
     /// <summary>

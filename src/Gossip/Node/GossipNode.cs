@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
+using Gossip.Coordination;
 using Gossip.Node;
 using Gossip.Operations;
 using Gossip.Registers;
@@ -58,6 +59,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Store = new GossipStore(_context, GetCoordinationAsync, options.MessageTypes);
         _context.Meter.Counter("gossip.locks.renewals", "{renewal}",
             "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => CoordinationOrNull?.Host?.Locks.Renewals ?? 0);
+        UsageMonitor.AddMetrics(_context.Meter, () => CoordinationOrNull?.Monitor.Usage);
         _registerMetrics = new RegisterMetrics(_context);
         var distributor = new KeyDistributor(_context, Messages.Service);
         Keys = new GossipKeys(KeyRing.Parse(options.EncryptionKeys), distributor);

@@ -121,7 +121,7 @@ internal static class NodeSetup
             _ => MemberTraits.None,
         },
         Versions = identity.Versions,
-        Features = NodeFeatures.All,
+        Features = options.Features,
         ApplicationVersion = options.ApplicationVersion,
         AcceptsApplicationVersion = options.AcceptApplicationVersion is { } accepts ? version => Accepts(accepts, version, logger) : null,
         MaxDatagramSize = options.MaxDatagramSize - (isSealed ? SealFormat.Overhead : 0),

@@ -28,6 +28,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private ClusterView? _readView;
     private Counter _elections;
     private bool _wasLeading;
+    private bool _isLarge;
     private int _isViewPending;
 
     public AgreementHost(
@@ -184,7 +185,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         if (!ReferenceEquals(view, _readView))
         {
             _readView = view;
-            engine.OnPeers(now, _directory.Read(view));
+            engine.OnPeers(now, _directory.Read(view, _isLarge));
         }
     }
 
@@ -219,6 +220,12 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         {
             _wasLeading = !_wasLeading;
             _elections.Add(_wasLeading ? 1 : 0);
+        }
+
+        if (_isLarge != (_engine.Acceptor.Value?.State.IsLarge == true || _engine.Proposer.Chosen?.State.IsLarge == true))
+        {
+            (_isLarge, _readView) = (!_isLarge, null); // other members may vote now
+            OnViewChanged(_node.View);
         }
 
         Router.Send(outbox);

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Engine;
 
 namespace Gossip.Registers;
 
@@ -10,7 +11,8 @@ internal sealed class PeerDirectory(RegisterFacts keys)
 {
     private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
 
-    public IReadOnlyList<AgreementPeer> Read(ClusterView view)
+    /// <summary>Reads the peers. If the register's state is large, a member that could not hold it counts as an observer, whatever it offers.</summary>
+    public IReadOnlyList<AgreementPeer> Read(ClusterView view, bool isLarge = false)
     {
         List<AgreementPeer> peers = new(view.Members.Length);
         foreach (var member in view.Members)
@@ -23,7 +25,9 @@ internal sealed class PeerDirectory(RegisterFacts keys)
                     _known[member.Id] = known;
                 }
 
-                peers.Add(known.Peer);
+                peers.Add(isLarge && known.Peer.Notice is { } notice && !member.Features.Contains(FeatureNames.LargeStore, StringComparer.Ordinal)
+                    ? known.Peer with { Notice = notice with { OffersVote = false, IsObserver = true } }
+                    : known.Peer);
             }
         }
 

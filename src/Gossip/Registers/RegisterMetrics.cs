@@ -34,7 +34,7 @@ internal sealed class RegisterMetrics
         meter.Counter("gossip.table.commits", "{commit}",
             "Latest version number of the table or lock store that this node knows. It rises as changes are committed.",
             Each(static host => host.Known?.State.Height ?? 0));
-        meter.Gauge("gossip.table.size", "By", "Size of the data in the table or lock store. The limit for each is 3 MiB.",
+        meter.Gauge("gossip.table.size", "By", "Size of the data in the table or lock store. The table's limit is 3 MiB.",
             Each(static host => host.Known is { } known ? host.Role.SizeOf(known.State) : 0));
     }
 

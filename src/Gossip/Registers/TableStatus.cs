@@ -53,6 +53,9 @@ public sealed record TableStatus
     /// </summary>
     public TableStatus? Coordination { get; init; }
 
+    /// <summary>How full the locks and the key-value store are. Null if no node has used them, or this node has not yet heard from their voters.</summary>
+    public StoreUsage? StoreUsage { get; init; }
+
     /// <summary>Another name for <see cref="Voters"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public ImmutableArray<TableAcceptor> Acceptors

@@ -253,7 +253,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
                 _joins.OnSettled(engineEvent);
                 break;
             case EngineEventKind.ClientSeen or EngineEventKind.ClientPolled:
-                _clients.OnSeen(engineEvent.Subject, Pump.Links.FindAddress(engineEvent.Subject.Id), polls: engineEvent.Kind == EngineEventKind.ClientPolled);
+                var polls = engineEvent.Kind == EngineEventKind.ClientPolled;
+                _clients.OnSeen(engineEvent.Subject, Pump.Links.FindAddress(engineEvent.Subject.Id), polls, engineEvent.Features);
                 break;
             case EngineEventKind.Introduced:
                 _introduced.TrySetResult();

@@ -113,14 +113,16 @@ public sealed class CoordinationHostingTests
     }
 
     [Fact]
-    public async Task Full_store_leaves_table_and_locks_usable()
+    public async Task Full_small_store_leaves_table_and_locks_usable()
     {
         await using var nodes = await CoordinationNodes.StartAsync();
+        await nodes.AddAsync(static options => options.Features = StoreGrowthTests.Outdated);
+        await nodes.FormedAsync();
         await Assert.ThrowsAsync<CoordinationLimitException>(async () =>
         {
-            for (var i = 0; i <= GossipStore.MaxSize / GossipStore.MaxValueSize; i++)
+            for (var i = 0; i <= CoordinationLimits.SmallStoreBytes / CoordinationLimits.SmallValueBytes; i++)
             {
-                await nodes[0].Store.SetAsync($"{i}", new byte[GossipStore.MaxValueSize], cancellationToken: Token);
+                await nodes[0].Store.SetAsync($"{i}", new byte[CoordinationLimits.SmallValueBytes], cancellationToken: Token);
             }
         });
 

@@ -160,19 +160,22 @@ public sealed class GossipStoreTests
         Assert.Equal(512, (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.SetAsync(new string('a', 513), value, cancellationToken: Token))).Limit);
         Assert.Equal(StoreTransaction.MaxCount, (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.CommitAsync(
             static many => _ = Enumerable.Range(0, 129).Sum(i => many.Delete($"{i}") is null ? 1 : 0), Token))).Limit);
+        Assert.Equal(StoreTransaction.MaxSize, (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.CommitAsync(
+            three => three.Set("a", value).Set("b", value).Set("c", value), Token))).Limit);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _ann.Store.SetAsync("a", value, new() { TimeToLive = TimeSpan.Zero }, Token));
         Assert.Empty(await _ann.Store.ListAsync(cancellationToken: Token));
 
         var full = await Assert.ThrowsAsync<CoordinationLimitException>(async () =>
         {
-            for (var i = 0; i < 50; i++)
+            for (var i = 0; i < 64; i++)
             {
                 await _ann.Store.SetAsync($"{i}", value, cancellationToken: Token);
             }
         });
-        Assert.Equal(GossipStore.MaxSize, full.Limit);
+        Assert.Equal(51 * 1024 * 1024, full.Limit);
+        Assert.Contains("share 'application'", full.Message, StringComparison.Ordinal);
         Assert.True(full.Size > full.Limit);
-        Assert.Equal(GossipStore.MaxSize / (value.Length + 50), (await _ann.Store.ListAsync(cancellationToken: Token)).Count);
+        Assert.Equal(full.Limit / (value.Length + 50), (await _ann.Store.ListAsync(cancellationToken: Token)).Count);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class LoadTests
 
     [Theory]
     [InlineData(2000, 0)]
-    [InlineData(100, CoordinationLimits.MaxValueBytes)]
+    [InlineData(100, CoordinationLimits.SmallValueBytes)]
     public void Own_writes_wait_and_cost_no_lock(int count, int size)
     {
         _world.SlowFlush = TimeSpan.FromMilliseconds(200);
@@ -53,7 +53,7 @@ public sealed class LoadTests
     /// <summary>Nodes of older versions send all their writes at once. These fill the coordinator's queue, by number or by size.</summary>
     [Theory]
     [InlineData(70_000, 0)]
-    [InlineData(600, CoordinationLimits.MaxValueBytes)]
+    [InlineData(600, CoordinationLimits.SmallValueBytes)]
     public void Full_queue_of_the_coordinator_costs_no_lock(int count, int size)
     {
         for (var step = 1; step <= 4; step++)

@@ -15,6 +15,8 @@ internal sealed class MemoryCoordination
 
     /// <summary>Selects the operations that the voters cannot decode, as if they had an older version.</summary>
     public Func<CoordinationChange, bool>? IsUnknown { get; set; }
+    /// <summary>Whether the store stays small, as with a member of an older version. Otherwise the first write that needs it makes the store large.</summary>
+    public bool IsHeldSmall { get; set; }
 
     public MemoryNode AddNode() => new(this, new NodeInstance(new NodeId(new UInt128(0, ++_nodes)), 1));
 
@@ -125,7 +127,19 @@ internal sealed class MemoryNode : ICoordination
         yield return new StorePage(state.Version, state.Clock, [.. state.List(prefix)]);
     }
 
-    public ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken) => ValueTask.FromResult(_cluster.Apply(write));
+    public bool IsHeldSmall => _cluster.IsHeldSmall;
+
+    public ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
+    {
+        var result = _cluster.Apply(write);
+        if (result is { Outcome: CoordinationOutcome.Full or CoordinationOutcome.Unsupported, Share: null } && !IsHeldSmall)
+        {
+            _cluster.Apply(new EnlargeStore());
+            result = _cluster.Apply(write);
+        }
+
+        return ValueTask.FromResult(result);
+    }
 
     public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -115,7 +115,7 @@ public sealed class StoreEntriesTests : CoordinationStateBench
     [Fact]
     public void Full_store_refuses_entries_and_still_grants_locks()
     {
-        var value = new byte[CoordinationLimits.MaxValueBytes];
+        var value = new byte[CoordinationLimits.SmallValueBytes];
         var count = 0;
         while (Write([], new SetEntry($"{count}", PayloadKind.Bytes, value)).Outcome == CoordinationOutcome.Done)
         {
@@ -123,7 +123,7 @@ public sealed class StoreEntriesTests : CoordinationStateBench
         }
 
         Assert.Equal((CoordinationLimits.MaxBytes - CoordinationLimits.LockReserve) / (value.Length + CoordinationLimits.Overhead), count);
-        Assert.Equal(CoordinationOutcome.Full, Set("more", new string('x', CoordinationLimits.MaxValueBytes)).Outcome);
+        Assert.Equal(CoordinationOutcome.Full, Set("more", new string('x', CoordinationLimits.SmallValueBytes)).Outcome);
         Assert.Equal(CoordinationOutcome.Done, Request(Open(1), 1, "x").Outcome);
         Assert.Equal(CoordinationOutcome.Done, Write([], new DeleteEntry("0")).Outcome);
         Assert.InRange(State.Save().Length, 0, CoordinationLimits.MaxBytes);

@@ -81,6 +81,8 @@ public sealed partial class ConfigurationDocumentTests
             GossipStore.MaxValueSize,
             GossipStore.MaxSize,
             StoreTransaction.MaxCount,
+            StoreTransaction.MaxSize,
+            global::Gossip.Coordination.CoordinationLimits.MaxBytes,
             global::Gossip.Agreement.Sessions.MaxOutstanding,
             global::Gossip.Agreement.Configuration.MaxAcceptors,
             global::Gossip.Agreement.Configuration.MaxBootstrapNodes,

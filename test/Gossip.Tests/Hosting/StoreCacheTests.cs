@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using Gossip.Coordination;
 using Gossip.Hosting;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Messaging;
@@ -25,7 +27,7 @@ public sealed class StoreCacheTests
         var cache = new StoreCache(user.Store, time);
         var start = time.GetUtcNow();
         await cache.SetAsync("a", [1, 2], new() { SlidingExpiration = TimeSpan.FromMinutes(10), AbsoluteExpiration = start.AddMinutes(15) }, Token);
-        Assert.Equal(TimeSpan.FromMinutes(10), Left());
+        Assert.Equal(TimeSpan.FromMinutes(11), Left());
 
         time.Advance(TimeSpan.FromSeconds(30));
         var version = _cluster.State.Version;
@@ -41,6 +43,91 @@ public sealed class StoreCacheTests
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cache.SetAsync("a", [1], new() { AbsoluteExpiration = start }, Token));
 
         TimeSpan Left() => _cluster.State.Find("cache/a")!.Expires - _cluster.State.Clock;
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(59)]
+    [InlineData(60)]
+    [InlineData(61)]
+    [InlineData(599)]
+    public async Task Sliding_entry_lasts_its_whole_time_after_each_read(int readAfterSeconds)
+    {
+        var (time, sliding) = (new TestClock(), TimeSpan.FromMinutes(10));
+        var cache = new StoreCache(new MemoryUser(_cluster).Store, time);
+        await cache.SetAsync("new", [1], new() { SlidingExpiration = sliding }, Token);
+        await WriteAsReleasedAsync("old", [2], sliding, time.GetUtcNow());
+
+        foreach (var pause in new[] { TimeSpan.FromSeconds(readAfterSeconds), sliding - TimeSpan.FromTicks(1), sliding - TimeSpan.FromTicks(1) })
+        {
+            Advance(pause);
+            Assert.Equal([1], await cache.GetAsync("new", Token));
+            Assert.Equal([2], await cache.GetAsync("old", Token));
+        }
+
+        Advance(sliding * 1.1);
+        Assert.Empty(_cluster.State.List(""));
+
+        void Advance(TimeSpan pause)
+        {
+            time.Advance(pause);
+            _cluster.Apply(new AdvanceTime([], _cluster.State.Clock + pause, EndsPause: false));
+        }
+    }
+
+    [Fact]
+    public async Task Longest_sliding_expiration_does_not_overflow()
+    {
+        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
+
+        await cache.SetAsync("a", [1], new() { SlidingExpiration = TimeSpan.MaxValue }, Token);
+
+        Assert.Equal([1], await cache.GetAsync("a", Token));
+    }
+
+    [Fact]
+    public async Task Any_key_has_an_entry_of_its_own()
+    {
+        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
+        await cache.SetAsync("\uD800", [0], new(), Token);
+        var hashed = _cluster.State.List("").Single().Key["cache/".Length..];
+        string[] plain = ["", new('x', 506), "\uD83D\uDE00"];
+        string[] keys = ["\uD800", "\uD801", "\uFFFD", hashed, new('x', 507), new('x', 100_000), new('\u00E9', 300), .. plain];
+
+        foreach (var (index, key) in keys.Index())
+        {
+            await cache.SetAsync(key, [(byte)index], new(), Token);
+        }
+
+        Assert.All(plain, key => Assert.NotNull(_cluster.State.Find("cache/" + key))); // where older versions look for them
+        foreach (var (index, key) in keys.Index())
+        {
+            Assert.Equal(index, (await cache.GetAsync(key, Token))!.Single());
+            await cache.RemoveAsync(key, Token);
+        }
+
+        Assert.Empty(_cluster.State.List(""));
+    }
+
+    [Theory]
+    [InlineData(false, ShareSizes.CacheBytes)]
+    [InlineData(true, CoordinationLimits.SmallStoreBytes * 8 / 10)]
+    public async Task Full_cache_evicts_its_oldest_entries(bool isHeldSmall, int limit)
+    {
+        _cluster.IsHeldSmall = isHeldSmall;
+        var store = new MemoryUser(_cluster).Store;
+        var cache = new StoreCache(store, new TestClock());
+        await store.SetAsync("cache/own", "no expiry", Token);
+
+        for (var i = 0; i < 600; i++)
+        {
+            await cache.SetAsync($"{i}", new byte[10_000], new(), Token);
+        }
+
+        var kept = _cluster.State.List("cache/").Where(static entry => entry.Key != "cache/own").Select(static entry => entry.Key).ToHashSet();
+        Assert.InRange(_cluster.State.Shares.Cache, limit * 8 / 10, limit);
+        Assert.Equal(Enumerable.Range(600 - kept.Count, kept.Count).Select(static i => $"cache/{i}").ToHashSet(), kept);
+        Assert.Equal("no expiry", await store.GetAsync<string>("cache/own", Token));
     }
 
     [Fact]
@@ -92,12 +179,21 @@ public sealed class StoreCacheTests
         await cache.SetAsync("long", [1], new() { AbsoluteExpiration = DateTimeOffset.MaxValue }, Token);
         await cache.SetAsync("longer", [1], new() { AbsoluteExpirationRelativeToNow = TimeSpan.MaxValue }, Token);
 
-        time.Advance(TimeSpan.FromMinutes(1)); // the clock of the store stands still
+        time.Advance(TimeSpan.FromSeconds(66)); // the clock of the store stands still
 
         Assert.NotNull(_cluster.State.Find("cache/sliding"));
         Assert.Null(await cache.GetAsync("sliding", Token));
         Assert.Null(await cache.GetAsync("absolute", Token));
         Assert.Equal([1], await cache.GetAsync("long", Token));
         Assert.Equal([1], await cache.GetAsync("longer", Token));
+    }
+
+    /// <summary>Writes an entry as commit 09ecb2bd does: it counts from the write, and lives no longer than its sliding expiration.</summary>
+    private Task<StoreEntry?> WriteAsReleasedAsync(string key, byte[] value, TimeSpan sliding, DateTimeOffset now)
+    {
+        byte[] entry = [.. new byte[24], .. value];
+        BinaryPrimitives.WriteInt64LittleEndian(entry, sliding.Ticks);
+        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(16), now.UtcTicks);
+        return new MemoryUser(_cluster).Store.SetAsync("cache/" + key, entry, new() { TimeToLive = sliding }, Token);
     }
 }

@@ -67,7 +67,7 @@ public sealed class GossipGrainStorageTests(StoreSilos silos) : IClassFixture<St
 
         var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => First.WriteStateAsync(State, _grain, state, Token));
 
-        Assert.Contains("65536", error.Message, StringComparison.Ordinal);
+        Assert.Contains("1048576", error.Message, StringComparison.Ordinal);
         Assert.False((await ReadAsync(First)).RecordExists);
     }
 

@@ -117,17 +117,18 @@ public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper
     {
         var store = silos.Service<GossipNode>(0).Store;
         var reminder = New($"{Guid.NewGuid()}", "daily");
-        var keys = Enumerable.Range(0, GossipStore.MaxSize / GossipStore.MaxValueSize).Select(static i => $"full/{i}").ToList();
-        foreach (var key in keys)
+        var (value, keys) = (new byte[GossipStore.MaxValueSize], new List<string>());
+        for (var size = value.Length; size > 0;)
         {
-            await store.SetAsync(key, new byte[GossipStore.MaxValueSize - 100], cancellationToken: Token);
+            keys.Add($"orleans/reminders/full/{keys.Count}");
+            size /= await Record.ExceptionAsync(() => store.SetAsync(keys[^1], value[..size], Token)) is null ? 1 : 2;
         }
 
-        await store.SetAsync("full/rest", new byte[GossipStore.MaxSize - (await store.ListAsync(cancellationToken: Token)).Sum(static entry => entry.Key.Length + entry.Value.Size + 48) - 100], cancellationToken: Token);
         var error = await Assert.ThrowsAsync<ReminderException>(() => Writer.UpsertRow(reminder, Token));
-        Assert.Contains($"{GossipStore.MaxSize}", error.Message, StringComparison.Ordinal);
+        Assert.Contains("share 'reminders'", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"the limit is {53 * 1024 * 1024}", error.Message, StringComparison.Ordinal);
 
-        foreach (var key in keys.Append("full/rest"))
+        foreach (var key in keys)
         {
             await store.DeleteAsync(key, cancellationToken: Token);
         }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Coordination;
 
-/// <summary>The log messages about this node's locks.</summary>
+/// <summary>The log messages about this node's locks, and about the size of the store.</summary>
 internal static partial class LockLog
 {
     [LoggerMessage(
@@ -18,4 +18,14 @@ internal static partial class LockLog
         "This node stops or leaves while {Count} lock(s) are still in use, among them '{Name}'. Other nodes get them only when the lease has expired. "
             + "End the work and dispose the lock when its token is cancelled, or raise GossipOptions.StopTimeout.")]
     public static partial void LeftToExpire(ILogger logger, int count, string name);
+
+    [LoggerMessage(
+        520,
+        LogLevel.Information,
+        "The store has outgrown 64 KiB a value or 2.75 MiB in all, and now holds up to 1 MiB a value and 64 MiB in all. "
+            + "Library versions with the smaller limits can no longer use locks or the store, or open the voters' data directories.")]
+    public static partial void StoreEnlarged(ILogger logger);
+
+    [LoggerMessage(521, LogLevel.Warning, "{Description}")]
+    public static partial void NodesExcluded(ILogger logger, string description);
 }

@@ -44,8 +44,10 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     private readonly SeededRandom _random;
     private readonly CoordinationFormat _format;
     private readonly SemaphoreSlim _openLock = new(1, 1);
+    private readonly StoreGrowth _growth;
     private Task _search = Task.CompletedTask;
     private Task _rowKeeper = Task.CompletedTask;
+    private Task _monitor = Task.CompletedTask;
     private int _isSearching;
     private CoordinationHost? _host;
 
@@ -58,6 +60,8 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     {
         (_node, _options, _settings, _table, _random, _scheduler) = (node, options, settings, table, random, Scheduler.For(node.TimeProvider));
         _format = new CoordinationFormat(options.LeaseTime);
+        Monitor = new UsageMonitor(node, () => Host?.Agreement);
+        _growth = new StoreGrowth(node, Monitor);
     }
 
     public static RegisterRole Role { get; } = new(
@@ -76,6 +80,10 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
     public CoordinationHost? Host => Volatile.Read(ref _host);
+
+    public UsageMonitor Monitor { get; }
+
+    public bool IsHeldSmall => Monitor.Latest is not { IsLarge: true } && Monitor.FindOutdated(Host?.Agreement.Voters).Count > 0;
 
     /// <summary>Whether this node has opened the register, or has a store of it from before a restart.</summary>
     public bool TakesPart => Host is not null || HasStoreDirectory;
@@ -139,12 +147,18 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        var hasMadeRoom = false;
         while (true)
         {
             try
             {
                 var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
                 return await host.Locks.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false);
+            }
+            catch (CoordinationLimitException full) when (!hasMadeRoom)
+            {
+                hasMadeRoom = true;
+                await _growth.MakeRoomAsync(Host!, full, cancellationToken).ConfigureAwait(false);
             }
             catch (CoordinationUnavailableException) when (timeout == Timeout.InfiniteTimeSpan && Host is null)
             {
@@ -164,8 +178,23 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         yield return new StorePage(state.Version, state.Clock, [.. state.List(prefix)]);
     }
 
-    public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken) =>
-        await (await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false)).WriteAsync(write, cancellationToken).ConfigureAwait(false);
+    public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
+    {
+        var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
+        if (write.FindLargeValue() is { } large)
+        {
+            await _growth.AdmitAsync(host, large, cancellationToken).ConfigureAwait(false);
+        }
+
+        var result = await host.WriteAsync(write, cancellationToken).ConfigureAwait(false);
+        if (result is { Outcome: CoordinationOutcome.Full, Share: null })
+        {
+            await _growth.MakeRoomAsync(host, write, cancellationToken).ConfigureAwait(false);
+            result = await host.WriteAsync(write, cancellationToken).ConfigureAwait(false);
+        }
+
+        return result;
+    }
 
     public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -192,6 +221,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         if (Host is { } host)
         {
             await _rowKeeper.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _monitor.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await host.DisposeAsync().ConfigureAwait(false);
         }
     }
@@ -323,6 +353,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
             var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
             Volatile.Write(ref _host, host);
             _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None);
+            _monitor = tableSetup.OffersVote ? _scheduler.Start(() => Monitor.RunAsync(host.Agreement)) : _monitor;
             return host;
         }
         finally

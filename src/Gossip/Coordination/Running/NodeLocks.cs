@@ -89,11 +89,8 @@ internal sealed class NodeLocks : IAsyncDisposable
                 { Kind: LockUpdateKind.TimedOut } => await HandleTimeoutAsync(name, acquireTimeout, cancellationToken).ConfigureAwait(false),
                 { Outcome: CoordinationOutcome.Refused } => null,
                 { Outcome: CoordinationOutcome.PermitsMismatch } => throw new LockTermsException(name, terms.Permits, (int)answer.Number),
-                { Outcome: CoordinationOutcome.Full } => throw new CoordinationLimitException(
-                    "The size of the lock store in bytes",
-                    answer.Number,
-                    CoordinationLimits.MaxBytes,
-                    "Delete entries of the store, or let fewer requests wait at the same time."),
+                { Outcome: CoordinationOutcome.Full } =>
+                    throw StoreGrowth.CreateError(new ShareResult(ShareKind.Locks, int.CreateSaturating(answer.Number), CoordinationLimits.MaxBytes)),
                 _ => throw new CoordinationUnavailableException(
                     $"The nodes that keep the locks (the voters) do not support this kind of request for the lock '{name}'. "
                     + "Update all nodes to the library version that this node runs.", mayHaveHappened: false),

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Coordination;
 using Gossip.Runtime;
+using Gossip.Transport;
 
 namespace Gossip;
 
@@ -10,11 +11,14 @@ public sealed class GossipStore : IGossipStore
     /// <summary>The longest key, in bytes of UTF-8: 512.</summary>
     public const int MaxKeySize = CoordinationLimits.MaxNameBytes;
 
-    /// <summary>The largest value, in bytes: 65 536.</summary>
+    /// <summary>The largest value, in bytes: 1 048 576. It is 65 536 until all nodes run a library version with this limit.</summary>
     public const int MaxValueSize = CoordinationLimits.MaxValueBytes;
 
-    /// <summary>The largest size of all entries together, in bytes: 2 883 584. An entry's size is that of its key and its value, plus 48 bytes.</summary>
-    public const int MaxSize = CoordinationLimits.MaxBytes - CoordinationLimits.LockReserve;
+    /// <summary>
+    /// The largest size of all entries together, in bytes: 67 108 864. An entry's size is that of its key and its value, plus 48 bytes. Orleans and the cache
+    /// have reserves, which leave the application's own entries 51 MiB. The limit is 2 883 584 until all nodes run a library version with this one.
+    /// </summary>
+    public const int MaxSize = CoordinationLimits.LargeStoreBytes;
 
     /// <summary>The longest <see cref="SetOptions.TimeToLive"/>: 100 years.</summary>
     internal static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_525);
@@ -22,8 +26,14 @@ public sealed class GossipStore : IGossipStore
     private readonly INodeContext _node;
     private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
+    private readonly SmallStoreEviction _eviction;
+    private Counter _evictions;
 
-    internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types) => (_node, _source, _types) = (node, source, types);
+    internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types)
+    {
+        (_node, _source, _types, _eviction) = (node, source, types, new SmallStoreEviction(source));
+        node.Meter.Counter("gossip.store.evictions", "{entry}", "Entries of the cache that this node's writes evicted to make room.", () => _evictions.Value);
+    }
 
     /// <inheritdoc/>
     public async Task<StoreEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
@@ -120,6 +130,10 @@ public sealed class GossipStore : IGossipStore
         return new StoreImport(this, _source, options, cancellationToken).RunAsync(source, _node.TimeProvider.GetUtcNow());
     }
 
+    /// <inheritdoc cref="SmallStoreEviction.MakeRoomAsync"/>
+    internal async ValueTask MakeRoomForCacheAsync(int bytes, CancellationToken cancellationToken) =>
+        _evictions.Add(await _eviction.MakeRoomAsync(bytes, cancellationToken).ConfigureAwait(false));
+
     private StoreTransaction CreateTransaction() => new(_types);
 
     private StoreEntry? ToPublicEntry(StoredEntry? entry) => entry is null ? null : new StoreEntry(entry, _types);
@@ -135,6 +149,11 @@ public sealed class GossipStore : IGossipStore
         switch (result.Outcome)
         {
             case CoordinationOutcome.Done:
+                if (result.Share is { } share)
+                {
+                    _evictions.Add(share.Evicted);
+                }
+
                 return result;
             case CoordinationOutcome.Refused:
                 return null;
@@ -142,10 +161,8 @@ public sealed class GossipStore : IGossipStore
                 throw new LockLostException(transaction.LostLock.Name, "nothing was written.");
             case CoordinationOutcome.InvalidNumber:
                 throw new StoreNumberException([.. write.Edits.OfType<AddToEntry>().Select(static edit => edit.Key)]);
-            case CoordinationOutcome.Full:
-                var size = (await coordination.ReadAsync(cancellationToken).ConfigureAwait(false)).Store.Bytes;
-                throw new CoordinationLimitException(
-                    "The size of the store in bytes", size + transaction.Size, MaxSize, "Delete entries, or let them expire with SetOptions.TimeToLive.");
+            case CoordinationOutcome.Full when result.Share is { } full:
+                throw StoreGrowth.CreateError(full);
             default:
                 throw new CoordinationUnavailableException(
                     "The nodes that keep the store (the voters) do not support this kind of write. "

@@ -52,7 +52,7 @@ public interface IGossipStore
     /// <param name="options">Conditions, such as a version, and the lifetime of the entry. Default: no conditions, and the entry never expires.</param>
     /// <param name="cancellationToken">Cancels the wait. The write may still happen.</param>
     /// <returns>The new entry, or null when a condition did not hold and nothing was written.</returns>
-    /// <exception cref="CoordinationLimitException">The key or the value is too large, or the store is full.</exception>
+    /// <exception cref="CoordinationLimitException">The key or the value is too large, or its share of the store is full.</exception>
     /// <exception cref="CoordinationUnavailableException">
     /// No majority of the voters answered in time. <see cref="CoordinationUnavailableException.MayHaveHappened"/> indicates whether the write may still take
     /// effect.
@@ -85,7 +85,7 @@ public interface IGossipStore
     /// <param name="cancellationToken">Cancels the wait. The change may still happen.</param>
     /// <returns>The new value of the entry.</returns>
     /// <exception cref="StoreNumberException">The entry is not a whole number, or the sum would be out of range.</exception>
-    /// <exception cref="CoordinationLimitException">The key is too long, or the store is full.</exception>
+    /// <exception cref="CoordinationLimitException">The key is too long, or its share of the store is full.</exception>
     /// <inheritdoc cref="GetAsync" path="/exception"/>
     /// <exception cref="ArgumentException">The key is empty or not valid text.</exception>
     Task<long> IncrementAsync(string key, long amount = 1, CancellationToken cancellationToken = default);
@@ -94,7 +94,7 @@ public interface IGossipStore
     /// <param name="build">A callback that adds the changes and conditions to the transaction.</param>
     /// <param name="cancellationToken">Cancels the wait. The changes may still happen.</param>
     /// <returns>Whether the conditions held. If not, nothing was changed.</returns>
-    /// <exception cref="CoordinationLimitException">A key, a value or the transaction is too large, or the store is full.</exception>
+    /// <exception cref="CoordinationLimitException">A key, a value or the transaction is too large, or its share of the store is full.</exception>
     /// <exception cref="StoreNumberException">An incremented entry is not a whole number, or the sum would be out of range.</exception>
     /// <exception cref="LockLostException">
     /// A lock passed to <see cref="StoreTransaction.While"/>, <see cref="SetOptions.While"/> or <see cref="SetOptions.BoundTo"/> is lost, so nothing was

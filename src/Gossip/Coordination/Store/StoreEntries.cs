@@ -27,6 +27,8 @@ internal sealed record StoreEntries
     /// <summary>The size of the entries in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it.</summary>
     public int Bytes { get; init; }
 
+    public ShareIndex Shares { get; init; } = ShareIndex.Empty;
+
     public ChangeLog Log { get; init; } = ChangeLog.Empty;
 
     public static int SizeOf(StoredEntry entry) =>
@@ -116,6 +118,7 @@ internal sealed record StoreEntries
         Log = log,
         Expiring = Reindex(Expiring, before?.Key, before?.Expires.Ticks, after?.Key, after?.Expires.Ticks),
         Bound = Reindex(Bound, before?.Key, before?.BoundTo, after?.Key, after?.BoundTo),
+        Shares = Shares.Replace(before, after),
         Bytes = Bytes - (before is null ? 0 : SizeOf(before)) + (after is null ? 0 : SizeOf(after)),
     };
 

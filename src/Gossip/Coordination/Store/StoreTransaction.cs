@@ -11,6 +11,9 @@ public class StoreTransaction
     /// <summary>The maximum number of changes in one transaction: 128. The same limit applies separately to its conditions.</summary>
     public const int MaxCount = CoordinationLimits.MaxEdits;
 
+    /// <summary>The largest size of the changes of one transaction, in bytes: 2 883 584. A change's size is that of its key and its value, plus 48.</summary>
+    public const int MaxSize = CoordinationLimits.SmallStoreBytes;
+
     private readonly MessageTypeRegistry _types;
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
@@ -130,8 +133,8 @@ public class StoreTransaction
         var count = Math.Max(_conditions.Count, _edits.Count);
         return count > MaxCount
             ? throw new CoordinationLimitException("The number of changes or conditions in the transaction", count, MaxCount, "Split the transaction.")
-            : Size > GossipStore.MaxSize
-                ? throw new CoordinationLimitException("The size of the transaction in bytes", Size, GossipStore.MaxSize, "Write less data in one transaction.")
+            : Size > MaxSize
+                ? throw new CoordinationLimitException("The size of the transaction in bytes", Size, MaxSize, "Write less data in one transaction.")
             : new WriteStore([.. _conditions], [.. _edits.Values]);
     }
 

@@ -26,8 +26,11 @@ internal enum NodeFeatures : ulong
     /// <summary>The node accepts messages in lanes: sequences of numbered frames that are delivered once and in order.</summary>
     Lanes = 16,
 
+    /// <summary>The node can vote on and use a key-value store that exceeds one frame.</summary>
+    LargeStore = 32,
+
     /// <summary>All features of this version of the library.</summary>
-    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes,
+    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore,
 }
 
 /// <summary>The feature names that <see cref="ClusterMember.Features"/> reports.</summary>
@@ -38,6 +41,7 @@ internal static class FeatureNames
     public const string Coordination = "coordination";
     public const string InterestChanges = "subscription-changes";
     public const string Lanes = "lanes";
+    public const string LargeStore = "large-store";
 
     private const int Bits = 64;
 
@@ -60,6 +64,7 @@ internal static class FeatureNames
                     NodeFeatures.Coordination => Coordination,
                     NodeFeatures.InterestChanges => InterestChanges,
                     NodeFeatures.Lanes => Lanes,
+                    NodeFeatures.LargeStore => LargeStore,
                     _ => string.Create(CultureInfo.InvariantCulture, $"feature-{bit}"), // a feature of a later version
                 });
             }

@@ -120,6 +120,9 @@ public class GossipOptions
     /// <summary>The wire versions that the node reads and writes. Tests set it to simulate upgrades.</summary>
     internal ProtocolVersions Versions { get; set; } = ProtocolVersions.Supported;
 
+    /// <summary>The features that the node announces. Tests set it to simulate upgrades.</summary>
+    internal Engine.NodeFeatures Features { get; set; } = Engine.NodeFeatures.All;
+
     /// <summary>
     /// How long a member may be silent before it is suspected, instead of the profile's time. Tests set it, so that a busy machine does not look like a
     /// failure. A member whose machine refuses connections is suspected as soon as usual.

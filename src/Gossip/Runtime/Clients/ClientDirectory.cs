@@ -51,6 +51,15 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
+    /// <summary>Finds a client by its features. A client that has only polled so far has none.</summary>
+    public ConnectedClient? Find(Func<NodeFeatures, bool> condition)
+    {
+        lock (_gate)
+        {
+            return _entries.Values.FirstOrDefault(entry => condition(entry.Features))?.Client;
+        }
+    }
+
     /// <summary>Returns each current client as added, and then the changes. A slow reader misses a client that came and went.</summary>
     public async IAsyncEnumerable<ClientChanged> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -69,7 +78,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
     }
 
     /// <summary>Records that a client has shown itself. Does nothing if its connection has closed meanwhile.</summary>
-    public void OnSeen(NodeInstance client, in NodeEndpoint address, bool polls)
+    public void OnSeen(NodeInstance client, in NodeEndpoint address, bool polls, NodeFeatures features = NodeFeatures.None)
     {
         lock (_gate)
         {
@@ -88,6 +97,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
                 entry = Add(new ConnectedClient(client, address.HasSocket ? address.ToIPEndPoint() : null, node.TimeProvider.GetUtcNow()));
             }
 
+            entry.Features |= features; // a poll names none
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
                 (entry.Polls, entry.SilentPeriods) = (polls, polls ? 0 : null);
@@ -184,6 +194,8 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
     private sealed class Entry(ConnectedClient client)
     {
         public ConnectedClient Client => client;
+
+        public NodeFeatures Features { get; set; }
 
         public bool Polls { get; set; }
 

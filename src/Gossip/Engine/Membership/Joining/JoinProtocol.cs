@@ -106,7 +106,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
         else if (status == JoinStatus.Accepted && statement.IsClient)
         {
-            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = header.Sender });
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = header.Sender, Features = statement.Features });
         }
 
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);

@@ -1,0 +1,41 @@
+using Gossip.Agreement;
+using Gossip.Engine;
+using Gossip.Primitives;
+
+namespace Gossip.Coordination;
+
+/// <summary>A node that does not support a large store, or a voter whose version is unknown.</summary>
+/// <param name="Name">The name in messages.</param>
+/// <param name="HasSmallStore">Whether the node's version has locks and a small store, which it loses when the store becomes large.</param>
+internal sealed record OutdatedNode(string Name, bool HasSmallStore)
+{
+    private const int MaxNamed = 5;
+
+    /// <summary>Finds such nodes among the present members, the voters, and the given clients.</summary>
+    /// <remarks>A dead member counts only if it votes. Otherwise each old process that crashed during an upgrade would hold the store back for hours.</remarks>
+    public static List<OutdatedNode> Find(ClusterView view, Configuration? voters, IEnumerable<string> clients) =>
+    [
+        .. view.Members
+            .Where(member => !member.IsLocal && (member.IsPresent || voters?.HasVoterOn(member.Id) == true) && !Has(member, FeatureNames.LargeStore))
+            .Select(static member =>
+                new OutdatedNode(AgreementPeer.Describe(member.Id, member.Endpoint), member.IsPresent && Has(member, FeatureNames.Coordination))),
+        .. FindUnknownVoters(view, voters).Select(static voter =>
+            new OutdatedNode($"the missing voter {voter.DisplayName} (start it, or remove it with 'gossip table remove')", HasSmallStore: false)),
+        .. clients.Where(static client => client.Length > 0).Distinct(StringComparer.Ordinal).Select(static client =>
+            new OutdatedNode($"the client {UntrustedText.Clean(client)}", HasSmallStore: true)),
+    ];
+
+    public static IEnumerable<NodeId> FindUnknownVoters(ClusterView view, Configuration? voters) =>
+        (voters?.Acceptors ?? []).Select(static voter => voter.Node).Where(voter => view.Find(voter) is null);
+
+    public static string DescribeObstacle(IReadOnlyList<OutdatedNode> nodes) =>
+        $"The limits rise to 1 MiB a value and 64 MiB in all once every node supports them. Update the library on {List(nodes)}.";
+
+    public static string DescribeExclusion(IReadOnlyList<OutdatedNode> nodes) =>
+        $"The store has outgrown the limits of older library versions, so their nodes cannot use locks or the store. Update the library on {List(nodes)}.";
+
+    private static bool Has(ClusterMember member, string feature) => member.Features.Contains(feature, StringComparer.Ordinal);
+
+    private static string List(IReadOnlyList<OutdatedNode> nodes) =>
+        string.Join(", ", nodes.Take(MaxNamed).Select(static node => node.Name)) + (nodes.Count > MaxNamed ? $" and {nodes.Count - MaxNamed} more" : "");
+}

@@ -1,0 +1,49 @@
+namespace Gossip.Coordination;
+
+/// <summary>The parts of the lock store that have a limit of their own. The numeric values are part of the wire format.</summary>
+internal enum ShareKind
+{
+    Application = 0,
+    Reminders = 1,
+    Leases = 2,
+    GrainState = 3,
+    Cache = 4,
+    Locks = 5,
+}
+
+/// <summary>Assigns entries to shares, and describes the shares to users.</summary>
+internal static class ShareKinds
+{
+    public const string CachePrefix = "cache/";
+
+    /// <summary>Gets the share of an entry. The voters must agree on it, so the prefixes can never change.</summary>
+    /// <remarks>The cache gives each entry a time to live. Any other entry with its prefix is the application's, and must not be evicted.</remarks>
+    public static ShareKind Of(StoredEntry entry) =>
+        entry.Key.StartsWith("orleans/reminders/", StringComparison.Ordinal) ? ShareKind.Reminders
+        : entry.Key.StartsWith("orleans/leases/", StringComparison.Ordinal) ? ShareKind.Leases
+        : entry.Key.StartsWith("orleans/state/", StringComparison.Ordinal) ? ShareKind.GrainState
+        : entry.Expires > TimeSpan.Zero && entry.Key.StartsWith(CachePrefix, StringComparison.Ordinal) ? ShareKind.Cache
+        : ShareKind.Application;
+
+    /// <summary>Gets the name in errors, the status and metrics.</summary>
+    public static string Name(this ShareKind share) => share switch
+    {
+        ShareKind.Reminders => "reminders",
+        ShareKind.Leases => "leases",
+        ShareKind.GrainState => "grain-state",
+        ShareKind.Cache => "cache",
+        ShareKind.Locks => "locks",
+        _ => "application",
+    };
+
+    /// <summary>Gets the advice for a share that is full.</summary>
+    public static string Remedy(this ShareKind share) => share switch
+    {
+        ShareKind.Reminders => "Unregister reminders, or keep them in a database.",
+        ShareKind.Leases => "Acquire fewer leases, or shorten their names.",
+        ShareKind.GrainState => "Clear the state of grains, end stream subscriptions, or keep the state in a database.",
+        ShareKind.Cache => "A full cache evicts its oldest entries. Shorten their expiration, or use a larger cache, such as Redis.",
+        ShareKind.Locks => "Hold fewer locks, or let fewer requests wait at the same time.",
+        _ => "Delete entries, or let them expire with SetOptions.TimeToLive.",
+    };
+}

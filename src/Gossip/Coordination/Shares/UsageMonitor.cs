@@ -1,0 +1,87 @@
+using Gossip.Agreement;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+
+namespace Gossip.Coordination;
+
+/// <summary>Knows how full the lock store is, and which nodes keep it small. A voter reads that from its own copy, and tells the others. Thread-safe.</summary>
+/// <param name="node">The node.</param>
+/// <param name="getRegister">Gets the lock store, or null while this node has not opened it.</param>
+internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRegister)
+{
+    /// <summary>The time between two looks at the state, and so the shortest time between two announcements.</summary>
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+
+    private volatile UsageNotice? _own;
+
+    /// <summary>The latest usage that this node knows, or null. Voters of older versions announce none, but send readers their whole state.</summary>
+    public UsageNotice? Latest => _own ?? UsageNotice.ReadAll(node.View).MaxBy(static notice => notice.Version)
+        ?? (getRegister()?.Known?.State is CoordinationState known ? UsageNotice.Of(known) : null);
+
+    public StoreUsage? Usage => Latest?.ToUsage(FindOutdated(getRegister()?.Voters));
+
+    public static void AddMetrics(NodeMeter meter, Func<StoreUsage?> read)
+    {
+        meter.Gauge("gossip.store.size", "By", "Size of each share of the locks and the store, as far as this node knows.", Each(static share => share.Size));
+        meter.Gauge("gossip.store.max.size", "By", "Size that each share can reach while the other shares keep theirs.", Each(static share => share.Limit));
+
+        Func<IEnumerable<(long, KeyValuePair<string, object?>[])>> Each(Func<StoreShare, long> select) =>
+            () => (read()?.Shares ?? []).Select(share => (select(share), new KeyValuePair<string, object?>[] { new("gossip.share", share.Name) }));
+    }
+
+    public List<OutdatedNode> FindOutdated(Configuration? voters) =>
+        OutdatedNode.Find(node.View, voters, UsageNotice.ReadAll(node.View).Select(static notice => notice.OutdatedClient).Append(FindOutdatedClient()));
+
+    /// <summary>Reads this node's copy of the state, if it votes.</summary>
+    public async Task RefreshAsync(AgreementHost register, CancellationToken cancellationToken) => await register.Pump.InvokeAsync(
+        (engine, _) => _own = engine is { IsVoter: true, Acceptor.Value.State: CoordinationState state } ? UsageNotice.Of(state) : null,
+        cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Announces the usage while this node votes, and logs the nodes that a large store excludes. Runs until the node stops.</summary>
+    public async Task RunAsync(AgreementHost register)
+    {
+        var scheduler = Scheduler.For(node.TimeProvider);
+        UsageNotice? announced = null;
+        List<OutdatedNode> logged = [];
+        while (true)
+        {
+            await RefreshAsync(register, node.Stopped).ConfigureAwait(false);
+            var notice = _own is { } own ? own.RoundUp() with { OutdatedClient = FindOutdatedClient() } : null;
+            var isNews = (notice is null ? null : notice with { Version = announced?.Version ?? 0 }) != announced;
+            if (isNews && await TryAnnounceAsync(notice).ConfigureAwait(false))
+            {
+                announced = notice;
+            }
+
+            var excluded = notice is { IsLarge: true } ? FindOutdated(register.Voters).FindAll(static other => other.HasSmallStore) : [];
+            if (excluded.Except(logged).ToList() is { Count: > 0 } added)
+            {
+                LockLog.NodesExcluded(node.Logger, OutdatedNode.DescribeExclusion(added));
+            }
+
+            logged = excluded;
+            await scheduler.DelayAsync(Period, node.Stopped).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Names a client of this node that has a small store and no large one, or returns an empty string.</summary>
+    private string FindOutdatedClient() =>
+        node.ClientDirectory.Find(static has => has.HasFlag(NodeFeatures.Coordination) && !has.HasFlag(NodeFeatures.LargeStore)) is { } found
+            ? found.Address is { } address ? $"{found.Id} at {address.Address}" : $"{found.Id}"
+            : "";
+
+    private async Task<bool> TryAnnounceAsync(UsageNotice? notice)
+    {
+        try
+        {
+            await node.AnnounceAsync(UsageNotice.FactKey, notice is null ? null : (MetadataValue?)notice.Encode(), node.Stopped).ConfigureAwait(false);
+            return true;
+        }
+        catch (GossipException)
+        {
+            return false; // the node's metadata leaves no room, or the node has left
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using System.Globalization;
+using Gossip.Wire;
+
+namespace Gossip.Coordination;
+
+/// <summary>The usage of the lock store. Each voter announces it by gossip, because other nodes do not hold the state.</summary>
+/// <param name="Version">The version of the state.</param>
+/// <param name="IsLarge">Whether the store is large.</param>
+/// <param name="Sizes">The sizes of the shares.</param>
+/// <param name="OutdatedClient">A client of the voter that could not use a large store, or an empty string.</param>
+[WireMessage]
+internal sealed partial record UsageNotice(
+    [Field(1)] long Version,
+    [Field(2)] bool IsLarge,
+    [Field(3)] ShareSizes Sizes,
+    [Field(4, MaxBytes = CoordinationLimits.MaxNameBytes)] string OutdatedClient = "")
+{
+    public const string FactKey = "coordination.usage";
+
+    /// <summary>Sizes are announced as multiples of this number, so that most writes cause no gossip.</summary>
+    public const int Step = 16 * 1024;
+
+    public static UsageNotice Of(CoordinationState state) => new(state.Version, state.IsLarge, state.Shares);
+
+    /// <summary>Reads the notices of the other members that are present.</summary>
+    public static IEnumerable<UsageNotice> ReadAll(ClusterView view) => view.Members
+        .Select(static member => member is { IsLocal: false, IsPresent: true } && member.SystemFacts.TryGetValue(FactKey, out MetadataValue value)
+            && value.TryGet(out byte[]? bytes) && TryRead(bytes, out var notice) ? notice : null)
+        .OfType<UsageNotice>();
+
+    public byte[] Encode() => WireEncoding.Encode(this, Write);
+
+    public UsageNotice RoundUp() => this with
+    {
+        Sizes = Enum.GetValues<ShareKind>().Aggregate(Sizes, static (sizes, share) => sizes.Add(share, (Step - (sizes.SizeOf(share) % Step)) % Step)),
+    };
+
+    /// <summary>Describes the usage. A small store is judged by the large limits, unless outdated nodes keep it from growing.</summary>
+    public StoreUsage ToUsage(IReadOnlyList<OutdatedNode> outdated)
+    {
+        var isHeldBack = !IsLarge && outdated.Count > 0;
+        (StoreShare Share, string Remedy)[] shares = isHeldBack
+            ?
+            [
+                (new("entries", Sizes.Entries, CoordinationLimits.MaxBytes - Math.Max(Sizes.Locks, CoordinationLimits.LockReserve)), ""),
+                (new(ShareKind.Locks.Name(), Sizes.Locks, Math.Max(CoordinationLimits.MaxBytes - Sizes.Entries, CoordinationLimits.LockReserve)), ""),
+            ]
+            : [.. Enum.GetValues<ShareKind>().Select(kind => (new StoreShare(kind.Name(), Sizes.SizeOf(kind), Sizes.LimitOf(kind)), " " + kind.Remedy()))];
+        List<string> warnings = [.. shares.Where(static item => item.Share.IsNearlyFull).Select(static item => string.Create(
+            CultureInfo.InvariantCulture,
+            $"The store's share '{item.Share.Name}' is {item.Share.Percent} % full: {item.Share.Size} of {item.Share.Limit} bytes.{item.Remedy}"))];
+        if (isHeldBack && warnings.Count > 0)
+        {
+            warnings.Add(OutdatedNode.DescribeObstacle(outdated));
+        }
+        else if (IsLarge && outdated.Where(static node => node.HasSmallStore).ToList() is { Count: > 0 } excluded)
+        {
+            warnings.Add(OutdatedNode.DescribeExclusion(excluded));
+        }
+
+        return new StoreUsage
+        {
+            Shares = [.. shares.Select(static item => item.Share)],
+            IsLarge = IsLarge,
+            OutdatedNodes = [.. outdated.Select(static node => node.Name)],
+            Warning = string.Join(' ', warnings),
+        };
+    }
+}

@@ -1,0 +1,181 @@
+using System.Diagnostics.Metrics;
+using Gossip.Coordination;
+using Gossip.Engine;
+using Gossip.Hosting;
+using Gossip.Testing;
+using Gossip.Tests.Security;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Xunit;
+
+namespace Gossip.Tests.Coordination;
+
+/// <summary>The step to a large store and the reports of its usage, on whole nodes in virtual time. An outdated node here only announces fewer features.</summary>
+public sealed class StoreGrowthTests
+{
+    internal const NodeFeatures Outdated = NodeFeatures.All & ~NodeFeatures.LargeStore;
+
+    private const int MiB = 1024 * 1024;
+    private const int Small = CoordinationLimits.SmallValueBytes;
+    private const string Enlarged = "now holds up to 1 MiB a value";
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Store_grows_only_when_a_write_needs_it()
+    {
+        using var log = new LogLines();
+        await using var cluster = await GossipTestCluster.StartAsync(["a"], null, log, Token);
+
+        await WriteAsync(cluster, "a", "small", Small, count: 43);
+        var usage = await UsageAsync(cluster, "a", static _ => true);
+        Assert.Equal((false, "", 0), (usage.IsLarge, usage.Warning, log.Count(Enlarged)));
+
+        await WriteAsync(cluster, "a", "more", Small, count: 2);
+        await WriteAsync(cluster, "a", "large", MiB);
+        Assert.True((await UsageAsync(cluster, "a", static _ => true)).IsLarge);
+        Assert.Equal(MiB, (await cluster.RunAsync(cluster["a"].Store.GetAsync("large0", Token), Token))!.Value.Size);
+        Assert.Equal(1, log.Count(Enlarged));
+    }
+
+    [Fact]
+    public async Task Outdated_member_keeps_the_old_limits_and_is_named()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await AddOutdatedAsync(cluster, "old", static options => options.Table = null);
+
+        var value = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "large", Small + 1));
+        var full = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "small", Small, count: 44));
+        var health = await CheckAsync(cluster, "a");
+
+        Assert.Equal((Small + 1, Small, 2_883_584), (value.Size, value.Limit, full.Limit));
+        Assert.True(full.Size > full.Limit);
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("share 'entries' is 97 % full", health.Description, StringComparison.Ordinal);
+        Assert.All([value.Message, full.Message, health.Description], static text => Assert.Contains("Update the library on old at ", text, StringComparison.Ordinal));
+
+        await cluster.StopAsync("old");
+        await UsageAsync(cluster, "a", static usage => usage.Warning == "");
+        await WriteAsync(cluster, "a", "large", MiB);
+    }
+
+    [Fact]
+    public async Task Outdated_client_of_a_voter_keeps_the_store_small()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await cluster.AddAsync("writer", static options => options.Client = true, Token);
+        await cluster.AddAsync("old", static options => (options.Client, options.Features) = (true, Outdated), Token);
+        await WriteAsync(cluster, "old", "small", 1);
+        await UsageAsync(cluster, "writer", static usage => !usage.OutdatedNodes.IsEmpty);
+
+        var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "writer", "large", Small + 1));
+
+        Assert.Contains($"the client {cluster.IdOf("old")}", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Outdated_voter_keeps_the_store_small_while_it_is_dead()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync(
+            ["a", "b", "old"], static options => options.Features = options.NodeId == "old" ? Outdated : NodeFeatures.All, cancellationToken: Token);
+        await WriteAsync(cluster, "a", "small", 1);
+        await cluster.UntilAsync(() => cluster["a"].Coordination.Host!.Agreement.Voters?.Acceptors.Length == 3, cancellationToken: Token);
+        cluster.Cut("old");
+        await cluster.UntilAsync(() => cluster["a"].View.Find(cluster.IdOf("old"))!.State == MemberState.Dead, cancellationToken: Token);
+
+        var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "large", Small + 1));
+
+        Assert.Contains("Update the library on old at ", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Lock_that_meets_a_full_store_makes_it_large()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await WriteAsync(cluster, "a", "small", Small, count: 43);
+
+        for (var i = 0; i < 600; i++)
+        {
+            await cluster.RunAsync(cluster["a"].Locks.AcquireAsync($"{i}".PadRight(512), cancellationToken: Token), Token);
+        }
+
+        Assert.True((await UsageAsync(cluster, "a", static _ => true)).IsLarge);
+    }
+
+    [Fact]
+    public async Task Nearly_full_share_degrades_every_node_and_shows_in_the_metrics()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("measured-voter");
+        await cluster.AddAsync("measured-reader", static options => options.Table!.Votes = false, Token);
+        await WriteAsync(cluster, "measured-voter", "orleans/state/", MiB, count: 42);
+        await UsageAsync(cluster, "measured-reader", static usage => usage.Shares.Any(static share => share is { Name: "grain-state", Percent: 79 }));
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(cluster, "measured-reader")).Status);
+
+        await WriteAsync(cluster, "measured-voter", "orleans/state/more", MiB);
+        await UsageAsync(cluster, "measured-reader", static usage => usage.Warning != "");
+
+        foreach (var name in cluster.Nodes.Keys)
+        {
+            var health = await CheckAsync(cluster, name);
+            Assert.Equal(HealthStatus.Degraded, health.Status);
+            Assert.Contains("share 'grain-state' is 81 % full", health.Description, StringComparison.Ordinal);
+            Assert.InRange(Measure(cluster[name], "gossip.store.size", "grain-state"), 43 * MiB, (43 * MiB) + UsageNotice.Step);
+            Assert.Equal(53 * MiB, Measure(cluster[name], "gossip.store.max.size", "grain-state"));
+        }
+
+        var cache = new StoreCache(cluster["measured-voter"].Store, cluster.Time);
+        for (var i = 0; i < 5; i++)
+        {
+            await cluster.RunAsync(cache.SetAsync($"{i}", new byte[MiB - 24], new(), Token), Token);
+        }
+
+        Assert.Equal(2, Measure(cluster["measured-voter"], "gossip.store.evictions", share: null));
+    }
+
+    private static async Task AddOutdatedAsync(GossipTestCluster cluster, string name, Action<GossipOptions>? configure = null)
+    {
+        await cluster.AddAsync(name, configure + (static options => options.Features = Outdated), Token);
+        await cluster.UntilAsync(() => cluster["a"].View.Find(cluster.IdOf(name)) is not null, cancellationToken: Token);
+    }
+
+    private static async Task WriteAsync(GossipTestCluster cluster, string node, string prefix, int size, int count = 1)
+    {
+        var value = new byte[size];
+        for (var i = 0; i < count; i++)
+        {
+            await cluster.RunAsync(cluster[node].Store.SetAsync($"{prefix}{i}", value, Token), Token);
+        }
+    }
+
+    private static async Task<StoreUsage> UsageAsync(GossipTestCluster cluster, string node, Func<StoreUsage, bool> condition)
+    {
+        await cluster.UntilAsync(() => cluster[node].Coordination.Monitor.Usage is { } usage && condition(usage), cancellationToken: Token);
+        return (await cluster.RunAsync(cluster[node].GetTableStatusAsync(Token), Token)).StoreUsage!;
+    }
+
+    private static Task<HealthCheckResult> CheckAsync(GossipTestCluster cluster, string node) =>
+        cluster.RunAsync(new GossipHealthCheck(cluster[node]).CheckHealthAsync(new HealthCheckContext(), Token), Token);
+
+    private static long Measure(GossipNode node, string metric, string? share)
+    {
+        List<long> values = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == metric)
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, tags, _) =>
+        {
+            var labels = tags.ToArray().ToDictionary();
+            if (Equals(labels["gossip.node"], node.Id.ToString(null, null)) && Equals(labels.GetValueOrDefault("gossip.share"), share))
+            {
+                values.Add(value);
+            }
+        });
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return Assert.Single(values);
+    }
+}
