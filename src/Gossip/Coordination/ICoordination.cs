@@ -24,6 +24,11 @@ internal interface ICoordination
     /// <exception cref="LockTermsException">Other requests for this lock allow a different number of holders.</exception>
     ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken);
 
+    /// <summary>Makes the store large ahead of several writes that need that, so that none of them happens if it cannot be done.</summary>
+    /// <param name="createError">Creates the error to throw, from a sentence that names the nodes which keep the store small.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task EnlargeAsync(Func<string, CoordinationLimitException> createError, CancellationToken cancellationToken);
+
     /// <summary>Raises the version above that of a backup; see <see cref="RaiseVersion"/>. Returns false if the coordinator is too old to do that.</summary>
     ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken);
 

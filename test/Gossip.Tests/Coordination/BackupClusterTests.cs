@@ -1,10 +1,11 @@
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
+using static Gossip.Tests.Coordination.BackupFormatTests;
 
 namespace Gossip.Tests.Coordination;
 
-/// <summary>Backups of real nodes: an export while others write, and a cold copy of all data directories.</summary>
+/// <summary>Backups of real nodes: an export while others write, an import of large values, and a cold copy of all data directories.</summary>
 public sealed class BackupClusterTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -31,6 +32,28 @@ public sealed class BackupClusterTests
         Assert.True(await client.Store.GetAsync<int>("a", Token) > 4);
 
         Task MoveAsync() => nodes[1].Store.CommitAsync(static changes => changes.Increment("a", 1).Increment("z", -1), Token);
+    }
+
+    /// <summary>The version of the backup is a century ahead of the clocks.</summary>
+    [Fact]
+    public async Task Large_backup_is_refused_beside_an_old_member_and_restored_without_it()
+    {
+        await using var nodes = await CoordinationNodes.StartAsync();
+        var old = await nodes.AddAsync(static options => options.Features = StoreGrowthTests.Outdated);
+        await nodes.FormedAsync();
+        var file = File(Header(version: 1L << 52), Block(Entry("a")), Block(Entry("b", GossipStore.MaxValueSize)), Block(Entry("c", GossipStore.MaxValueSize)));
+
+        var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => nodes[0].Store.ImportAsync(new MemoryStream(file), cancellationToken: Token));
+        Assert.Contains("Update the library on", error.Message, StringComparison.Ordinal);
+        Assert.Empty(await nodes[1].Store.ListAsync(cancellationToken: Token));
+
+        await old.StopAsync(Token);
+        await Awaiting.UntilAsync(() => nodes[0].View.Find(old.Id) is not { IsPresent: true });
+        var backup = await nodes[0].Store.ImportAsync(new MemoryStream(file), cancellationToken: Token);
+
+        await using var held = await nodes[1].Locks.AcquireAsync("job", Token);
+        Assert.True(held.Token > backup.Version);
+        Assert.Equal([1, GossipStore.MaxValueSize, GossipStore.MaxValueSize], (await nodes[2].Store.ListAsync(cancellationToken: Token)).Select(static entry => entry.Value.Size));
     }
 
     [Fact]
@@ -86,7 +109,7 @@ public sealed class BackupClusterTests
         {
             var target = Path.Combine(to, Path.GetRelativePath(from, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-            File.Copy(file, target);
+            System.IO.File.Copy(file, target);
         }
     }
 }

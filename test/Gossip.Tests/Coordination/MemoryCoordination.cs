@@ -151,6 +151,9 @@ internal sealed class MemoryNode : ICoordination
         }
     }
 
+    public Task EnlargeAsync(Func<string, CoordinationLimitException> createError, CancellationToken cancellationToken) =>
+        IsHeldSmall ? throw createError("Update the old member.") : Task.FromResult(_cluster.Apply(new EnlargeStore()));
+
     public ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken) =>
         new(_cluster.Apply(new RaiseVersion(above)).Outcome == CoordinationOutcome.Done);
 

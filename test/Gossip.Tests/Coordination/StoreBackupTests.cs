@@ -142,6 +142,41 @@ public sealed class StoreBackupTests
     }
 
     [Fact]
+    public async Task Backup_that_needs_the_larger_limits_changes_nothing_beside_an_old_member()
+    {
+        _newCluster.IsHeldSmall = true;
+        var small = Enumerable.Range(10, 40).Select(static number => Block(Entry($"b{number}", 60_000))).ToArray();
+        await ImportAsync(File([Header(), .. small]));
+
+        var value = await AssertUnchangedAsync<CoordinationLimitException>(File(Header(), Block(Entry("a")), Block(Entry("c", 65_537))));
+        var total = await AssertUnchangedAsync<CoordinationLimitException>(
+            File([Header(), .. Enumerable.Range(0, 10).Select(static number => Block(Entry($"a{number}", 60_000)))]));
+        await ImportAsync(File([Header(version: 1000), .. small])); // replaced entries do not count twice
+
+        Assert.Equal((65_536, 2_883_584), (value.Limit, total.Limit));
+        Assert.EndsWith("Update the old member.", total.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Full_store_is_restored_and_one_more_entry_is_refused()
+    {
+        var value = new byte[GossipStore.MaxValueSize];
+        for (var i = 0; i < 50; i++)
+        {
+            await _old.Store.SetAsync($"m/{i}", MessagePayload.FromBytes(value), cancellationToken: Token);
+        }
+
+        using var file = new MemoryStream(51 * value.Length);
+        await _old.Store.ExportAsync(file, cancellationToken: Token);
+        file.Position = 0;
+        await _new.Store.ImportAsync(file, cancellationToken: Token);
+        var error = await AssertUnchangedAsync<CoordinationLimitException>(File(Header(), Block(Entry("a")), Block(Entry("b", value.Length))));
+
+        Assert.Equal(_oldCluster.State.Store.Bytes, _newCluster.State.Store.Bytes);
+        Assert.Contains("share 'application'", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Key_with_another_value_is_replaced_only_on_request()
     {
         await FillAsync();

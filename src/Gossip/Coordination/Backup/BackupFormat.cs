@@ -66,7 +66,10 @@ internal sealed partial record BackupEntry(
     [Field(5, IsOptional = true)] ReadOnlyMemory<byte> NewerFields = default)
 {
     /// <summary>The size in bytes, as the store counts it.</summary>
-    public int Size => StoreEntries.SizeOf(new StoredEntry(Key, Kind, Value, Version: 0) { Unknown = NewerFields });
+    public int Size => StoreEntries.SizeOf(ToStored());
+
+    /// <summary>Gets the entry as a new store would hold it, whose clock is at zero.</summary>
+    public StoredEntry ToStored() => new(Key, Kind, Value, Version: 0) { Expires = TimeToLive, Unknown = NewerFields };
 
     private bool IsWellFormed() => TimeToLive <= GossipStore.MaxTimeToLive && !Key.Contains('\uFFFD', StringComparison.Ordinal);
 }

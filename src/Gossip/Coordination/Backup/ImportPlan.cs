@@ -3,10 +3,10 @@ using Gossip.Primitives;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// Compares a backup with the store before an import, and decides how each entry is written. Both list their keys in the same order, so the plan holds only a
-/// page of the store, and a number for each entry of the backup.
+/// Compares a backup with the store before an import: whether it fits, and how each entry is written. Both list their keys in the same order, so the plan
+/// holds only a page of the store, and a number for each entry of the backup.
 /// </summary>
-/// <param name="pages">The entries of the store.</param>
+/// <param name="pages">All entries of the store, because each share limits the others.</param>
 /// <param name="backup">The backup.</param>
 /// <param name="overwrite">See <see cref="ImportOptions.Overwrite"/>.</param>
 internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup backup, bool overwrite)
@@ -18,6 +18,9 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
     private readonly Queue<long> _versions = [];
     private IReadOnlyList<StoredEntry> _page = [];
     private int _index;
+    private int _largestValue;
+    private ShareSizes _before;
+    private ShareSizes _after;
 
     public int Count { get; private set; }
 
@@ -46,7 +49,32 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
         }
 
         _versions.Enqueue(existing is null ? Absent : isSame && existing.Version > backup.Version ? Restored : existing.Version);
-        (Count, Size) = (Count + 1, Size + entry.Size);
+        (Count, Size, _largestValue) = (Count + 1, Size + entry.Size, Math.Max(_largestValue, entry.Value.Length));
+        _after = Add(existing is null ? _after : Add(_after, existing, sign: -1), entry.ToStored());
+    }
+
+    /// <summary>Checks that the planned entries fit, and makes the store large if they need that.</summary>
+    /// <exception cref="CoordinationLimitException">A share would be too large, or nodes of older library versions keep the store small.</exception>
+    public async Task MakeRoomAsync(ICoordination coordination, CancellationToken cancellationToken)
+    {
+        while (await TryReadPageAsync().ConfigureAwait(false))
+        {
+            // The rest of the store counts too.
+        }
+
+        if (_after.FindExcess(_before) is { } excess)
+        {
+            throw new CoordinationLimitException(
+                $"After the import, the size in bytes of the store's share '{excess.Kind.Name()}'", excess.Size, excess.Limit, excess.Kind.Remedy());
+        }
+
+        var (subject, size, limit) = _largestValue > CoordinationLimits.SmallValueBytes
+            ? ("After the import, the size in bytes of the largest value", _largestValue, CoordinationLimits.SmallValueBytes)
+            : ("After the import, the size of the store in bytes", _after.Entries, Math.Max(_before.Entries, CoordinationLimits.SmallStoreBytes));
+        if (size > limit)
+        {
+            await coordination.EnlargeAsync(obstacle => new(subject, size, limit, obstacle), cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Gets the options for writing the next entry. Returns null if the store has the entry already, as after an interrupted import.</summary>
@@ -63,6 +91,8 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
 
     private static string Quote(string key) => UntrustedText.Clean(key, CoordinationLimits.MaxNameBytes);
 
+    private static ShareSizes Add(ShareSizes sizes, StoredEntry entry, int sign = 1) => sizes.Add(ShareKinds.Of(entry), sign * StoreEntries.SizeOf(entry));
+
     /// <summary>Moves on to a key of the store. Returns null if the store lacks it.</summary>
     private async ValueTask<StoredEntry?> FindAsync(string key)
     {
@@ -76,12 +106,26 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
                 }
             }
 
-            if (!await pages.MoveNextAsync().ConfigureAwait(false))
+            if (!await TryReadPageAsync().ConfigureAwait(false))
             {
                 return null;
             }
-
-            (_page, _index) = (pages.Current.Entries, 0);
         }
+    }
+
+    private async ValueTask<bool> TryReadPageAsync()
+    {
+        if (!await pages.MoveNextAsync().ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        (_page, _index) = (pages.Current.Entries, 0);
+        foreach (var entry in _page)
+        {
+            (_before, _after) = (Add(_before, entry), Add(_after, entry));
+        }
+
+        return true;
     }
 }

@@ -26,17 +26,24 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
                 StoreBackupFailure.Damaged, $"The backup claims the version {backup.Version}, which no store reaches. Use a backup that an export wrote.");
         }
 
+        if (backup.Size > GossipStore.MaxSize)
+        {
+            throw new CoordinationLimitException(
+                "The size of the backup's entries in bytes", backup.Size, GossipStore.MaxSize, "Import it with the library version that exported it.");
+        }
+
         var coordination = await source(cancellationToken).ConfigureAwait(false);
-        var prefix = backup.Prefix.StartsWith(options.Prefix, StringComparison.Ordinal) ? backup.Prefix : options.Prefix;
-        var pages = coordination.ListAsync(prefix, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        var pages = coordination.ListAsync(prefix: "", cancellationToken).GetAsyncEnumerator(cancellationToken);
         var plan = new ImportPlan(pages, backup, options.Overwrite);
         await using (pages.ConfigureAwait(false))
         {
             await ReadAgainAsync(file, start, backup, entries => PlanAsync(plan, entries)).ConfigureAwait(false);
+            await plan.MakeRoomAsync(coordination, cancellationToken).ConfigureAwait(false);
         }
 
         await RaiseVersionAsync(coordination, backup.Version).ConfigureAwait(false);
         await WriteAllAsync(() => ReadAgainAsync(file, start, backup, entries => WriteAsync(plan, entries))).ConfigureAwait(false);
+        var prefix = backup.Prefix.StartsWith(options.Prefix, StringComparison.Ordinal) ? backup.Prefix : options.Prefix;
         return backup with { Prefix = prefix, Count = plan.Count, Size = plan.Size };
     }
 

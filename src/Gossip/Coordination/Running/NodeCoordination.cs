@@ -205,6 +205,9 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         }
     }
 
+    public async Task EnlargeAsync(Func<string, CoordinationLimitException> createError, CancellationToken cancellationToken) =>
+        await _growth.EnlargeAsync(await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false), createError, cancellationToken).ConfigureAwait(false);
+
     public async ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken)
     {
         var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);

@@ -44,7 +44,8 @@ internal sealed class StoreGrowth(INodeContext node, UsageMonitor monitor)
     private int EstimateSizeAfter(WriteStore write) =>
         (monitor.Latest?.Sizes.Entries ?? 0) + write.Edits.OfType<SetEntry>().Sum(static set => set.Value.Length);
 
-    private async Task EnlargeAsync(CoordinationHost host, Func<string, CoordinationLimitException> createError, CancellationToken cancellationToken)
+    /// <inheritdoc cref="ICoordination.EnlargeAsync" path="/summary"/>
+    public async Task EnlargeAsync(CoordinationHost host, Func<string, CoordinationLimitException> createError, CancellationToken cancellationToken)
     {
         var (register, voters) = await host.Agreement.Pump
             .InvokeAsync(static (engine, _) => (engine.Lineage.Incarnation, engine.Configuration), cancellationToken).ConfigureAwait(false);
