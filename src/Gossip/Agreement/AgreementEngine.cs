@@ -40,10 +40,11 @@ internal sealed class AgreementEngine
     {
         var random = new SeededRandom(setup.RandomSeed);
         var proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(random.NextUInt64()), _proposerOutbox, setup.Maintenance);
-        var client = new RegisterClient(setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _clientOutbox);
+        var client = new RegisterClient(
+            setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _clientOutbox, setup.Answerer is null ? null : acceptor);
         _context = new AgreementContext(setup, outbox, acceptor, proposer, client, random);
         _handle = handle ?? acceptor.Handle;
-        _proposalHandler = new ProposalHandler(proposer, setup.ProposerTiming);
+        _proposalHandler = new ProposalHandler(proposer, setup.ProposerTiming, setup.Answerer);
         _standby = new Standby(setup, acceptor, outbox);
         _turnQueue = new TurnQueue(outbox);
         _pendingTurns = new PendingTurns(setup.Self, outbox);
@@ -304,9 +305,9 @@ internal sealed class AgreementEngine
         ProcessOutput(now);
     }
 
-    public void Read(long now, long ticket, long deadline)
+    public void Read(long now, long ticket, long deadline, IQuestion? question = null)
     {
-        _context.Client.Read(now, ticket, deadline);
+        _context.Client.Read(now, ticket, deadline, question);
         ProcessOutput(now);
     }
 
@@ -507,7 +508,7 @@ internal sealed class AgreementEngine
 
             foreach (var outcome in _proposerOutbox.Outcomes)
             {
-                _context.Outbox.Answers.Add(_proposalHandler.CreateAnswer(outcome));
+                _context.Outbox.Answers.Add(_proposalHandler.CreateAnswer(outcome, now));
             }
 
             foreach (var lost in _proposerOutbox.Lost)
@@ -534,6 +535,7 @@ internal sealed class AgreementEngine
         _context.Outbox.Proposals.AddRange(_clientOutbox.Proposals);
         _context.Outbox.Results.AddRange(_clientOutbox.Results.Where(result => result.Ticket != VoterUpkeep.InternalTicket));
         _clientOutbox.Clear();
+        _context.Client.TrimKnown(IsStandby);
         _localCopy.Update(now);
         _follower.RecordRegister();
         var mayCopy = IsStandby && _context.Selection.OffersVote && !_context.HasLeftRegister && _recovery.List is null

@@ -31,6 +31,9 @@ internal sealed record AgreementSetup
     /// </summary>
     public IRegisterMaintenance? Maintenance { get; init; }
 
+    /// <summary>Answers reads of a part of the state. Null if every reader gets and keeps the whole value, as with the table.</summary>
+    public IAnswerer? Answerer { get; init; }
+
     public required BootstrapPlan Bootstrap { get; init; }
 
     /// <summary>An existing register to join. Null if the cluster must create the register, or if the store already knows it.</summary>

@@ -4,8 +4,8 @@ using System.Text;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// The most recent changes of the store, including values that have since been overwritten or removed. A watcher that needs older changes must read the whole
-/// state instead. Immutable.
+/// The most recent changes of the store, including values that have since been overwritten or removed. A watcher that needs older changes must read the
+/// entries instead. Immutable.
 /// </summary>
 internal sealed class ChangeLog
 {
@@ -13,11 +13,16 @@ internal sealed class ChangeLog
     public const int MaxCount = 1024;
 
     /// <summary>The maximum size of the log in bytes. Values that are still in the store do not count, because the log shares them with the store.</summary>
-    public const int MaxBytes = 256 * 1024;
+    public const int MaxBytes = 4 * 1024 * 1024;
+
+    /// <summary>The maximum size of the log in a state that is encoded whole, which must fit in one frame.</summary>
+    public const int MaxEncodedBytes = 256 * 1024;
 
     private readonly ImmutableList<StoredChange> _changes;
+    private readonly DroppedChanges? _dropped;
 
-    public ChangeLog(long startVersion, ImmutableList<StoredChange> changes, int bytes) => (StartVersion, _changes, Bytes) = (startVersion, changes, bytes);
+    public ChangeLog(long startVersion, ImmutableList<StoredChange> changes, int bytes, DroppedChanges? dropped = null, long turnover = 0) =>
+        (StartVersion, _changes, Bytes, _dropped, Turnover) = (startVersion, changes, bytes, dropped, turnover);
 
     public static ChangeLog Empty { get; } = new(0, [], 0);
 
@@ -26,10 +31,30 @@ internal sealed class ChangeLog
 
     public int Bytes { get; }
 
+    /// <summary>The size of all changes and of the values that they replaced, since this process loaded the log. It is not encoded.</summary>
+    public long Turnover { get; }
+
     public ImmutableList<StoredChange> All => _changes;
 
     /// <summary>Gets the changes after a version, oldest first. Returns null if the log has dropped some of them.</summary>
     public IEnumerable<StoredChange>? Since(long version) => version < StartVersion ? null : Enumerate(IndexAfter(version));
+
+    /// <summary>
+    /// Gets the changes of the keys with a prefix after a version, oldest first. Returns null if one may be missing. A dropped change is not missing if it is the
+    /// only one of its key, and <paramref name="store"/> still has its entry.
+    /// </summary>
+    public IEnumerable<StoredChange>? Since(long version, string prefix, StoreEntries store)
+    {
+        var kept = Enumerate(IndexAfter(version)).Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal));
+        if (version >= StartVersion)
+        {
+            return kept;
+        }
+
+        var older = _dropped?.Since(version, prefix)?.Where(change => change.Version <= StartVersion).OrderBy(static change => change.Version)
+            .Select(change => new StoredChange(change.Version, change.Key, store.Find(change.Key))).ToList();
+        return older?.TrueForAll(static change => change.Entry?.Version == change.Version) == true ? older.Concat(kept) : null;
+    }
 
     /// <summary>Adds a change.</summary>
     /// <param name="change">The change.</param>
@@ -37,27 +62,53 @@ internal sealed class ChangeLog
     /// The entry that the change replaced or removed. If the log has the change that wrote this entry, only the log still holds the entry's value. The value
     /// then counts towards the log's size.
     /// </param>
-    public ChangeLog Add(StoredChange change, StoredEntry? replaced) =>
-        new(StartVersion, _changes.Add(change), Bytes + SizeOf(change) + (replaced?.Version > StartVersion ? replaced.Value.Length : 0));
-
-    /// <summary>Drops the oldest changes until the log is within its limits.</summary>
-    /// <param name="availableBytes">The number of bytes available to the log.</param>
-    /// <param name="isCurrent">Whether an entry is still in the store, in which case its value does not count towards the log's size.</param>
-    public ChangeLog Trim(int availableBytes, Func<StoredEntry, bool> isCurrent)
+    public ChangeLog Add(StoredChange change, StoredEntry? replaced)
     {
-        var (bytes, count, startVersion) = (Bytes, 0, StartVersion);
-        while (count < _changes.Count
-            && (_changes.Count - count > MaxCount || bytes > Math.Min(availableBytes, MaxBytes) || _changes[count].Version == startVersion))
+        var (size, replacedSize) = (SizeOf(change), replaced?.Value.Length ?? 0);
+        return new(StartVersion, _changes.Add(change), Bytes + size + (replaced?.Version > StartVersion ? replacedSize : 0), _dropped, Turnover + size + replacedSize);
+    }
+
+    /// <summary>Drops the oldest changes until the log is within its limits. <paramref name="store"/> has the entries whose values do not count.</summary>
+    public ChangeLog Trim(StoreEntries store)
+    {
+        var (count, startVersion, bytes) = FindCut(MaxBytes, store);
+        if (count == 0)
         {
-            var change = _changes[count++];
-            startVersion = change.Version; // changes of one version are dropped together
-            bytes -= SizeOf(change) + (change.Entry is { } entry && !isCurrent(entry) ? entry.Value.Length : 0);
+            return this;
         }
 
-        return count == 0 ? this : new ChangeLog(startVersion, _changes.RemoveRange(0, count), bytes);
+        var dropped = _dropped ?? new DroppedChanges(StartVersion);
+        for (var i = 0; i < count; i++)
+        {
+            var change = _changes[i];
+            dropped.Add(change.Key, change.Version);
+        }
+
+        return new ChangeLog(startVersion, _changes.RemoveRange(0, count), bytes, dropped, Turnover);
+    }
+
+    /// <summary>Gets the latest changes that fit in a state that is encoded whole, and has <paramref name="room"/> bytes left.</summary>
+    public ChangeLog ForEncoding(int room, StoreEntries store)
+    {
+        var limit = Math.Min(room, MaxEncodedBytes);
+        return Bytes > limit && FindCut(limit, store) is var (count, startVersion, bytes) ? new(startVersion, _changes.RemoveRange(0, count), bytes) : this;
     }
 
     public static int SizeOf(StoredChange change) => CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(change.Key);
+
+    /// <summary>Finds how many of the oldest changes must go, and the start and the size of the rest.</summary>
+    private (int Count, long StartVersion, int Bytes) FindCut(int maxBytes, StoreEntries store)
+    {
+        var (bytes, count, startVersion) = (Bytes, 0, StartVersion);
+        while (count < _changes.Count && (_changes.Count - count > MaxCount || bytes > maxBytes || _changes[count].Version == startVersion))
+        {
+            var change = _changes[count++];
+            startVersion = change.Version; // changes of one version are dropped together
+            bytes -= SizeOf(change) + (change.Entry is { } entry && store.Find(entry.Key)?.Version != entry.Version ? entry.Value.Length : 0);
+        }
+
+        return (count, startVersion, bytes);
+    }
 
     private int IndexAfter(long version)
     {

@@ -13,7 +13,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 
     public static byte[] Encode(CoordinationState state) => state.IsLarge
         ? throw new InvalidOperationException("A large state is encoded only in pieces. Older library versions would read it whole, and apply other limits.")
-        : WireEncoding.Encode(state, SavedCoordination.Write, state.Bytes + state.Store.Log.Bytes + SizeHintMargin);
+        : EncodeWhole(state with { Store = state.Store with { Log = state.Store.Log.ForEncoding(CoordinationLimits.MaxBytes - state.Bytes, state.Store) } });
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {
@@ -27,4 +27,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
         state = SavedCoordination.TryRead(bytes, out var saved) ? saved.Restore(StoreEntries.Empty) : null;
         return state is not null;
     }
+
+    private static byte[] EncodeWhole(CoordinationState state) =>
+        WireEncoding.Encode(state, SavedCoordination.Write, state.Bytes + state.Store.Log.Bytes + SizeHintMargin);
 }

@@ -13,20 +13,23 @@ internal static class CoordinationSourceExtensions
     /// <summary>The delay before retrying a read that no majority of the voters answered.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
-    /// <inheritdoc cref="ICoordination.ReadAsync"/>
-    public static async ValueTask<CoordinationState> ReadAsync(this CoordinationSource source, CancellationToken cancellationToken) =>
-        await (await source(cancellationToken).ConfigureAwait(false)).ReadAsync(cancellationToken).ConfigureAwait(false);
+    /// <inheritdoc cref="ICoordinationReader.ReadAsync"/>
+    public static async ValueTask<ReadAnswer> ReadAsync(this CoordinationSource source, ReadQuestion question, CancellationToken cancellationToken) =>
+        await (await source(cancellationToken).ConfigureAwait(false)).ReadAsync(question, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc cref="PagedReads.ReadAllAsync"/>
+    public static async ValueTask<ReadAnswer> ReadAllAsync(this CoordinationSource source, ReadQuestion question, CancellationToken cancellationToken) =>
+        await (await source(cancellationToken).ConfigureAwait(false)).ReadAllAsync(question, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Waits until the node has started, and its view satisfies a condition. Skips the first view, which exists before the table is open.</summary>
     public static Task<ClusterView> WaitUntilStartedAsync(this INodeContext node, Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
         node.Views.WaitForAsync(view => view.Version > 0 && condition(view), cancellationToken);
 
     /// <summary>
-    /// Returns the state as soon as it can be read, and then each new state that the node learns of. A watch can begin before the node has started, and before
-    /// the cluster has any voters.
+    /// Watches as <see cref="ICoordination.WatchAsync"/> does, but can begin before the node has started, and before the cluster has any voters.
     /// </summary>
-    public static async IAsyncEnumerable<CoordinationState> WatchAsync(
-        this CoordinationSource source, INodeContext node, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<ReadAnswer> WatchAsync(
+        this CoordinationSource source, INodeContext node, Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await node.WaitUntilStartedAsync(static _ => true, cancellationToken).ConfigureAwait(false);
         while (!await IsAvailableAsync(source, cancellationToken).ConfigureAwait(false))
@@ -35,9 +38,9 @@ internal static class CoordinationSourceExtensions
         }
 
         var coordination = await source(cancellationToken).ConfigureAwait(false);
-        await foreach (var state in coordination.WatchAsync(cancellationToken).ConfigureAwait(false))
+        await foreach (var answer in coordination.WatchAsync(ask, cancellationToken).ConfigureAwait(false))
         {
-            yield return state;
+            yield return answer;
         }
     }
 
@@ -45,7 +48,7 @@ internal static class CoordinationSourceExtensions
     {
         try
         {
-            await source.ReadAsync(cancellationToken).ConfigureAwait(false);
+            await source.ReadAsync(new ReadQuestion(ReadKind.Version), cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (CoordinationUnavailableException)

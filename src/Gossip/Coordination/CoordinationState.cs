@@ -52,12 +52,6 @@ internal sealed record CoordinationState : IRegisterState
     /// <summary>The lease duration that this node uses. It is local, and not part of the value that the voters agree on.</summary>
     public TimeSpan LocalLeaseTime { get; init; } = CoordinationLimits.DefaultLeaseTime;
 
-    /// <summary>
-    /// The register from which a watch read this state. It is local too. Versions of different registers cannot be compared, because the later one may have
-    /// started from a clock that was set back.
-    /// </summary>
-    public Guid Register { get; init; }
-
     /// <summary>Whether the larger limits apply. Once set, it stays set.</summary>
     public bool IsLarge { get; init; }
 
@@ -337,10 +331,10 @@ internal sealed record CoordinationState : IRegisterState
         _ => false,
     };
 
-    /// <summary>Drops the oldest changes from the store's change log, so that the log and a small state stay within their limits.</summary>
+    /// <summary>Drops the oldest changes from the store's change log.</summary>
     private CoordinationState TrimChangeLog()
     {
-        var log = Store.Log.Trim(IsLarge ? int.MaxValue : CoordinationLimits.MaxBytes - Bytes, entry => Find(entry.Key)?.Version == entry.Version);
+        var log = Store.Log.Trim(Store);
         return ReferenceEquals(log, Store.Log) ? this : this with { Store = Store with { Log = log } };
     }
 }

@@ -7,7 +7,7 @@ namespace Gossip.Coordination;
 /// A call throws <see cref="CoordinationUnavailableException"/> when no majority of the voters answers in time, and <see cref="GossipStateException"/> when the
 /// node is not running.
 /// </remarks>
-internal interface ICoordination
+internal interface ICoordination : ICoordinationReader
 {
     /// <summary>Whether the store is small, and nodes of older library versions keep it from growing.</summary>
     bool IsHeldSmall { get; }
@@ -32,15 +32,6 @@ internal interface ICoordination
     /// <summary>Raises the version above that of a backup; see <see cref="RaiseVersion"/>. Returns false if the coordinator is too old to do that.</summary>
     ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken);
 
-    /// <summary>Reads the state of all locks and the store. The result includes every change that completed before the call.</summary>
-    ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken);
-
-    /// <summary>
-    /// Lists the entries whose keys start with a prefix, in at least one page. All pages come from one state, which includes every change that completed
-    /// before the first page was requested.
-    /// </summary>
-    IAsyncEnumerable<StorePage> ListAsync(string prefix, CancellationToken cancellationToken);
-
     /// <summary>Writes to the store. The write is applied at most once, even if it is sent several times. A small store grows if it must.</summary>
     /// <exception cref="CoordinationLimitException">The write needs a large store, and not all nodes support that.</exception>
     /// <returns>
@@ -50,10 +41,19 @@ internal interface ICoordination
     ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Returns the current state, and then each new state that the node learns of. A slow reader skips states; <see cref="CoordinationState.ChangesSince"/>
-    /// returns the store changes that it missed.
+    /// Answers a question with all its pages, at once and then whenever the answer may have changed. <paramref name="ask"/> is called before each read, and
+    /// must keep the kind and the key.
     /// </summary>
-    IAsyncEnumerable<CoordinationState> WatchAsync(CancellationToken cancellationToken);
+    IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, CancellationToken cancellationToken);
+}
+
+/// <summary>Reads parts of the locks and the store. Thread-safe.</summary>
+internal interface ICoordinationReader
+{
+    /// <summary>
+    /// Gets the first page of an answer, which includes every change that completed before the call. With a <see cref="ReadAnswer.Next"/>, gets that page.
+    /// </summary>
+    ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken);
 }
 
 /// <summary>A lock that this node holds, or held. Thread-safe.</summary>

@@ -23,6 +23,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private TaskCompletionSource? _mayStop;
     private volatile RegisterValue? _known;
+    private volatile RegisterValue? _held;
     private volatile Configuration? _voters;
     private volatile TableStatus? _lastStatus;
     private ClusterView? _readView;
@@ -62,6 +63,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public SuccessionWaiters Succession { get; }
 
     public RegisterValue? Known => _known;
+
+    /// <summary><see cref="Known"/>, or on a voter whose client keeps no value, that of the acceptor. The latter may not be chosen yet.</summary>
+    public RegisterValue? Held => _held ?? _known;
 
     /// <summary>The current voters. Null until the node knows the register.</summary>
     public Configuration? Voters => _voters;
@@ -120,6 +124,10 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public async ValueTask<RegisterValue> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         (await CallAsync(isChange: false, (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), timeout, cancellationToken)
             .ConfigureAwait(false)).Value!;
+
+    /// <summary>Reads like <see cref="ReadAsync"/>. The result has the value if this node holds it or was sent it, and otherwise the answer.</summary>
+    public ValueTask<ClientResult> AskAsync(IQuestion question, TimeSpan timeout, CancellationToken cancellationToken) =>
+        CallAsync(isChange: false, (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks, question), timeout, cancellationToken);
 
     public ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken) => Calls.TakeTurnAsync(timeout, cancellationToken);
 
@@ -232,6 +240,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
         // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
         (_known, _voters) = (_engine.Known, _engine.Configuration);
+        _held = Setup.Answerer is not null && _engine.Acceptor.IsVoter ? _engine.Acceptor.Value : null;
         Calls.Complete(outbox);
         Succession.Complete(outbox, _engine.Lineage);
         foreach (var agreementEvent in outbox.Events)

@@ -9,7 +9,11 @@ namespace Gossip.Registers;
 /// </summary>
 internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, AgreementLinks links, StoreWriter writer, IRegisterExtension? extension)
 {
+    /// <summary>The size of the answers to questions that may wait for the disk. Further questions are dropped, as a congested network would drop them.</summary>
+    private const long MaxWaitingAnswerBytes = 32 * 1024 * 1024;
+
     private readonly HashSet<NodeId> _nodesToFlush = [];
+    private long _waitingAnswerBytes;
 
     public void OnPacket(NodeId from, ReadOnlySpan<byte> packet)
     {
@@ -33,6 +37,20 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
         }
     }
 
+    /// <summary>Sends an inquiry to a node, which may be this one. Delivery is not guaranteed.</summary>
+    public void SendInquiry(NodeId to, Inquiry inquiry)
+    {
+        if (to == self.Id)
+        {
+            pump.Post((engine, now) => Handle(engine, now, to, new AgreementMessage(self.Generation, inquiry)));
+        }
+        else
+        {
+            links.Send(to, inquiry);
+            links.Flush(to);
+        }
+    }
+
     /// <summary>Sends the messages in the outbox. Called on the pump.</summary>
     public void Send(AgreementOutbox outbox)
     {
@@ -51,6 +69,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
 
         foreach (var reply in outbox.Replies)
         {
+            CountWaitingAnswers(reply, sign: 1);
             writer.Append(reply.Record, reply.Checkpoint, () => Deliver(reply));
         }
 
@@ -112,6 +131,16 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
     {
         switch (message)
         {
+            case { Body: Inquiry inquiry }:
+                var sender = new NodeInstance(from, message.Generation);
+                var body = extension?.OnInquiry(engine, now, sender, inquiry.Body.Span);
+                Deliver(new GatedReply(sender, body is null ? null : new InquiryReply(body) { Tag = inquiry.Tag }, null, null));
+                break;
+            case { Body: InquiryReply reply }:
+                extension?.OnInquiryReply(from, reply);
+                break;
+            case { Body: Query { Questions: not null } } when Volatile.Read(ref _waitingAnswerBytes) > MaxWaitingAnswerBytes:
+                break;
             case { Body: AcceptorRequest request } when !writer.IsFull:
                 engine.OnRequest(now, new NodeInstance(from, message.Generation), request);
                 break;
@@ -135,8 +164,17 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
         }
     }
 
+    private void CountWaitingAnswers(in GatedReply gated, int sign)
+    {
+        if (gated.Reply is Report { Findings: { } findings })
+        {
+            Interlocked.Add(ref _waitingAnswerBytes, sign * findings.SizeHint);
+        }
+    }
+
     private void Deliver(GatedReply gated)
     {
+        CountWaitingAnswers(gated, sign: -1);
         if (gated.Reply is not { } reply)
         {
             return;

@@ -13,6 +13,11 @@ internal interface IRegisterExtension
 
     /// <summary>Called when an event from the coordinator arrives.</summary>
     void OnEvent(ReadOnlySpan<byte> body);
+
+    /// <summary>Handles the body of an <see cref="Inquiry"/>, which any node can send. Returns the reply, or null for none.</summary>
+    byte[]? OnInquiry(AgreementEngine engine, long now, NodeInstance from, ReadOnlySpan<byte> body);
+
+    void OnInquiryReply(NodeId from, InquiryReply reply);
 }
 
 /// <summary>An event that the coordinator sends to a node that is waiting for it.</summary>

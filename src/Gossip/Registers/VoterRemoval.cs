@@ -1,3 +1,4 @@
+using Gossip.Agreement;
 using Gossip.Primitives;
 
 namespace Gossip.Registers;
@@ -15,7 +16,7 @@ internal static class VoterRemoval
         var hasSeat = false;
         foreach (var host in registers)
         {
-            await host.ReadAsync(timeout, cancellationToken).ConfigureAwait(false); // proves a majority, and finds the current voters
+            await host.AskAsync(new NoQuestion(), timeout, cancellationToken).ConfigureAwait(false); // proves a majority, and finds the current voters
             var seat = (await host.GetStatusAsync(cancellationToken).ConfigureAwait(false)).Voters.FirstOrDefault(voter => voter.Node == node);
             hasSeat |= seat is not null;
             if (seat is { State: TableVoterState.Serving })
@@ -45,5 +46,10 @@ internal static class VoterRemoval
         }
 
         return hasSeat;
+    }
+
+    private sealed class NoQuestion : IQuestion
+    {
+        public byte[] Encode() => [];
     }
 }

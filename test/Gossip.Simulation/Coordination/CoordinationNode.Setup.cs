@@ -37,6 +37,7 @@ internal sealed partial class CoordinationNode
         Cluster = "simulated",
         Format = world.States,
         Maintenance = world.Plant.Keeper(Counts),
+        Answerer = new PlantedAnswerer(world.Plant),
         Bootstrap = new BootstrapPlan(BootstrapKind.Listed, world.Nodes.Take(Math.Min(3, world.Nodes.Count)).Select(node => node.Address).ToImmutableArray()),
         IsDurable = world.Setup.IsDurable,
         OpenCount = Life,

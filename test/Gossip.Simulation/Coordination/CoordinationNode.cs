@@ -192,6 +192,16 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     public void Read(TimeSpan timeout, Action<CoordinationState?> then) =>
         Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), result => then(world.Plant.StateOf(result.Value?.State)));
 
+    /// <summary>Reads the first page of an answer. <paramref name="then"/> also learns whether a voter sent it.</summary>
+    public void Read(ReadQuestion question, TimeSpan timeout, Action<ReadAnswer?, bool> then) => Begin(
+        (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks, question),
+        result => then(
+            result.Value is { } value ? question.Answer(world.Plant.StateOf(value.State)!, value.Lineage.Incarnation)
+            : result.Status != ClientStatus.Done ? null
+            : ReadAnswer.TryRead(result.Result.Span, out var answer) ? answer
+            : throw new ViolationException("codec", "an answer cannot be read"),
+            result.Value is null));
+
     private static CoordinationResult? ResultOf(ClientResult result) =>
         result.Status == ClientStatus.Done && OperationFormat.TryReadResult(result.Result.Span, out var read) ? read : null;
 

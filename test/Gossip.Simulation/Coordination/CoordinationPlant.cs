@@ -30,6 +30,9 @@ internal class CoordinationPlant
 
     public virtual CoordinationState? StateOf(IRegisterState? state) => (CoordinationState?)state;
 
+    /// <summary>Chooses the value that answers a question: the one that the voter reports, or the one that it answered from before.</summary>
+    public virtual RegisterValue AnswersFrom(RegisterValue reported, RegisterValue previous) => reported;
+
     public virtual IRegisterMaintenance Keeper(IRegisterMaintenance counts) => counts;
 
     /// <summary>Replaces a proposal that a node receives.</summary>

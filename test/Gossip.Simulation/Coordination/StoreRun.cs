@@ -57,7 +57,7 @@ internal sealed class StoreRun
             _world.After(_world.Between(0.05, 0.4), () =>
             {
                 node.Start();
-                Think(node, CoordinationState.Empty);
+                Think(node, known: null);
             });
         }
 
@@ -71,7 +71,7 @@ internal sealed class StoreRun
         beginFaults();
         foreach (var node in _world.Nodes)
         {
-            Think(node, CoordinationState.Empty);
+            Think(node, known: null);
         }
 
         _world.Run(TimeSpan.FromMinutes(3), () => _history.Count >= MostOperations);
@@ -81,9 +81,9 @@ internal sealed class StoreRun
             : new ViolationException(Linearizability, string.Join(Environment.NewLine, _history));
     }
 
-    private void Think(CoordinationNode node, CoordinationState known) => _world.After(_world.Between(0, 0.3), () => node.Receive(_ => Act(node, known)));
+    private void Think(CoordinationNode node, ReadAnswer? known) => _world.After(_world.Between(0, 0.3), () => node.Receive(_ => Act(node, known)));
 
-    private void Act(CoordinationNode node, CoordinationState known)
+    private void Act(CoordinationNode node, ReadAnswer? known)
     {
         if (_history.Count >= MostOperations)
         {
@@ -91,18 +91,24 @@ internal sealed class StoreRun
         }
 
         var write = _world.Chance(0.3) ? null : Draw(known);
-        var operation = new StoreOperation(_world.Now, write);
+        var question = _world.Random.Next(5) switch
+        {
+            0 => new ReadQuestion(ReadKind.Entry, Keys[0]),
+            1 => new ReadQuestion(ReadKind.Changes, Keys[1]) { Number = known?.Version ?? 0 },
+            _ => new ReadQuestion(ReadKind.Entries),
+        };
+        var operation = new StoreOperation(_world.Now, write, question);
         _history.Add(operation);
         if (write is null)
         {
-            node.Read(Patience, state =>
+            node.Read(question, Patience, (answer, wasSent) =>
             {
-                if (state is not null)
+                if (answer is not null)
                 {
-                    operation.End(_world.Now, state);
+                    operation.End(_world.Now, answer, wasSent);
                 }
 
-                Think(node, state ?? known);
+                Think(node, question.Kind == ReadKind.Entries ? answer ?? known : known);
             });
         }
         else
@@ -119,7 +125,7 @@ internal sealed class StoreRun
         }
     }
 
-    private WriteStore Draw(CoordinationState known)
+    private WriteStore Draw(ReadAnswer? known)
     {
         ImmutableArray<StoreEdit> edits = [.. Keys.Where(_ => _world.Chance(0.6)).Select(Edit)];
         return new WriteStore([.. Keys.Where(_ => _world.Chance(0.5)).Select(Condition)], edits);
@@ -135,7 +141,7 @@ internal sealed class StoreRun
         {
             0 => new StoreCondition(StoreConditionKind.Absent, key),
             1 => new StoreCondition(StoreConditionKind.Exists, key),
-            _ => new StoreCondition(StoreConditionKind.Version, key, known.Find(key)?.Version ?? 0),
+            _ => new StoreCondition(StoreConditionKind.Version, key, known?.Entries.FirstOrDefault(entry => entry.Key == key)?.Version ?? 0),
         };
     }
 }

@@ -156,9 +156,9 @@ public sealed class CoordinationHostingTests
                     isHalf.SetResult();
                 }
 
-                await foreach (var state in host.WatchAsync(Token))
+                await foreach (var answer in host.WatchAsync(static () => new ReadQuestion(ReadKind.Entries), Token))
                 {
-                    Assert.NotNull(state.Find("color"));
+                    Assert.Equal("color", Assert.Single(answer.Entries).Key);
                 }
             }
         }
@@ -168,10 +168,10 @@ public sealed class CoordinationHostingTests
     public async Task Watch_shows_each_new_state()
     {
         await using var nodes = await CoordinationNodes.StartAsync();
-        await using var states = nodes[2].Coordination.WatchAsync(Token).GetAsyncEnumerator(Token);
+        await using var states = nodes[2].Coordination.WatchAsync(static () => new ReadQuestion(ReadKind.Entries), Token).GetAsyncEnumerator(Token);
         Assert.True(await states.MoveNextAsync());
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
-        while (states.Current.Find("color") is null)
+        while (states.Current.Entries.IsEmpty)
         {
             Assert.True(await states.MoveNextAsync());
         }

@@ -45,7 +45,7 @@ internal static class CoordinationNodes
         await node.Coordination.WriteAsync(new WriteStore([], [new SetEntry(key, PayloadKind.Text, Encoding.UTF8.GetBytes(value))]), Token);
 
     public static async Task<string?> GetAsync(GossipNode node, string key) =>
-        (await node.Coordination.ReadAsync(Token)).Find(key) is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
+        (await node.Store.GetAsync(key, Token))?.ReadText();
 
     /// <summary>The node that counts the leases.</summary>
     public static async Task<GossipNode> CoordinatorAsync(this LocalCluster nodes)

@@ -260,9 +260,12 @@ public sealed class GossipStoreTests
     {
         var state = CoordinationState.Empty.Apply(new WriteStore([], [new SetEntry("a", PayloadKind.Text, default)]) { Floor = 5 }, out _);
         var reader = new StoreReader("", position: 7);
-        Assert.True(reader.Read(CoordinationState.Empty).Single() is { HasGap: true, Change: { Key: "", Entry: null } });
-        Assert.True(reader.Read(state).Single() is { HasGap: false, Change.Key: "a" });
-        Assert.True(new StoreReader("", position: 7).Read(state).Single().HasGap);
+        Assert.True(Read(reader, CoordinationState.Empty).Single() is { HasGap: true, Change: { Key: "", Entry: null } });
+        Assert.True(Read(reader, state).Single() is { HasGap: false, Change.Key: "a" });
+        Assert.True(Read(new StoreReader("", position: 7), state).Single().HasGap);
+
+        static IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(StoreReader reader, CoordinationState state) =>
+            reader.Read(reader.Question.Answer(state, Guid.Empty));
     }
 
     private async Task<IEnumerable<string>> ListAsync() => (await _ann.Store.ListAsync(cancellationToken: Token)).Select(static entry => $"{entry.Key} {entry.ReadText()}");

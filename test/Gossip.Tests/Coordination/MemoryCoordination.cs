@@ -119,12 +119,11 @@ internal sealed class MemoryNode : ICoordination
         }
     }
 
-    public ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_cluster.State);
-
-    public async IAsyncEnumerable<StorePage> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken)
     {
-        var state = await ReadAsync(cancellationToken);
-        yield return new StorePage(state.Version, state.Clock, [.. state.List(prefix)]);
+        var state = question.State ?? _cluster.State;
+        var answer = question.Answer(state, Guid.Empty);
+        return ValueTask.FromResult(answer with { Next = answer.Next is { } next ? next with { State = state } : null });
     }
 
     public bool IsHeldSmall => _cluster.IsHeldSmall;
@@ -141,12 +140,12 @@ internal sealed class MemoryNode : ICoordination
         return ValueTask.FromResult(result);
     }
 
-    public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (true)
         {
             var (state, changed) = _cluster.Look();
-            yield return state;
+            yield return await this.ReadAllAsync(ask() with { State = state }, cancellationToken);
             await changed.WaitAsync(cancellationToken);
         }
     }

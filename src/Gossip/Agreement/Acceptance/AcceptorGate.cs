@@ -30,7 +30,13 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
             return false; // this node is stopping, so it would be gone before the next epoch opens
         }
 
-        var record = handle(request, out var reply);
+        var questions = context.Setup.Answerer is null ? null : (request as Query)?.Questions;
+        var record = handle(questions is null ? request : (Query)request with { WantsDelta = false }, out var reply);
+        if (questions is not null && reply is Report bare && context.Acceptor.Value is { Lineage.IsNone: false } held)
+        {
+            reply = bare with { Findings = questions.Answer(now, context.Setup.Answerer!, held) };
+        }
+
         reply = _notes.OnReply(now, request, reply);
         reply = reply is Report report && (leaving.HasBegun || transfer.IsFetching)
             ? report with { IsLeaving = leaving.HasBegun, IsCatchingUp = transfer.IsFetching }

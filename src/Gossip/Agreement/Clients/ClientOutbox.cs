@@ -23,8 +23,8 @@ internal sealed class ClientOutbox
 /// <summary>The result of a read or a change.</summary>
 /// <param name="Ticket">The number of the call.</param>
 /// <param name="Status">The outcome.</param>
-/// <param name="Result">The result of a change.</param>
-/// <param name="Value">The value that a read returned.</param>
+/// <param name="Result">The result of a change, or the answer to the question of a read.</param>
+/// <param name="Value">The value that a read returned. Null if the read got an answer instead.</param>
 /// <param name="SilentAcceptors">The acceptors that did not answer before the timeout.</param>
 /// <param name="WasBusy">Whether the voters were overloaded: they said so, or were still answering earlier changes of this node.</param>
 internal sealed record ClientResult(
@@ -33,7 +33,11 @@ internal sealed record ClientResult(
     ReadOnlyMemory<byte> Result = default,
     RegisterValue? Value = null,
     IReadOnlyList<AcceptorId>? SilentAcceptors = null,
-    bool WasBusy = false);
+    bool WasBusy = false)
+{
+    /// <summary>The node that answered the question of a read.</summary>
+    public NodeId Source { get; init; }
+}
 
 internal enum ClientStatus
 {

@@ -4,7 +4,10 @@ namespace Gossip.Agreement;
 /// Runs the reads of one node. One query of the acceptors serves all reads that were requested before the query started. Later reads wait for the next query,
 /// because a query only guarantees the value that was current when it started. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox outbox)
+/// <remarks>
+/// With <paramref name="own"/>, the node's acceptor, reads ask <see cref="Questions"/>. A voter first tries its own value, and other nodes get answers.
+/// </remarks>
+internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox outbox, Acceptor? own = null)
 {
     /// <summary>A deadline that is always in the past.</summary>
     private const long Immediately = 0;
@@ -15,13 +18,17 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// </summary>
     public const ulong FirstTag = 1UL << 63;
 
-    private readonly List<(long Ticket, long Deadline)> _queued = [];
-    private readonly List<(long Ticket, long Deadline)> _inFlight = [];
+    private readonly List<WaitingRead> _queued = [];
+    private readonly List<WaitingRead> _inFlight = [];
+
+    /// <summary>The tickets of the reads whose questions were sent last, in their order.</summary>
+    private readonly List<long> _asked = [];
     private long _queuedDeadline = long.MaxValue;
     private long _inFlightDeadline = long.MaxValue;
     private QuorumRead? _query;
     private ulong _tag = FirstTag;
-    private uint _nextDataSource;
+    private uint _nextDataSource = own is null ? 0u : self.Prefix[^1]; // readers that keep their source are spread over the voters
+    private bool _hasMissed;
     private long _queriedAt;
     private long _retryAt = long.MaxValue;
     private TimeSpan _timeout = timing.Timeout;
@@ -29,24 +36,21 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     private HashSet<AcceptorId> _silent = [];
     private readonly HashSet<AcceptorId> _unreachable = [];
 
-    public RegisterValue? Known { get; private set; }
-
-    /// <summary>The ballot in which <see cref="Known"/>, the latest value that this node knows, was chosen.</summary>
-    public Ballot KnownBallot { get; private set; }
+    public KnownValue Known { get; } = new(own);
 
     /// <summary>The serial for new changes. Reads renew it, so that a change after a read needs no extra round.</summary>
     public RecentSerial Serial { get; } = new();
 
     public int WaitingCount => _queued.Count + _inFlight.Count;
 
-    public long NextDeadline => Math.Min(_retryAt, Math.Min(_queuedDeadline, _inFlightDeadline));
+    public long NextDeadline => Math.Min(Math.Min(_retryAt, Known.KeptUntil), Math.Min(_queuedDeadline, _inFlightDeadline));
 
     /// <summary>The latest deadline of the reads that the current query serves.</summary>
     public long LastDeadline => _inFlight.Count == 0 ? 0 : _inFlight.Max(read => read.Deadline);
 
-    public void Add(long ticket, long deadline)
+    public void Add(long ticket, long deadline, IQuestion? question)
     {
-        _queued.Add((ticket, deadline));
+        _queued.Add(new WaitingRead(ticket, deadline, question));
         _queuedDeadline = Math.Min(_queuedDeadline, deadline);
     }
 
@@ -77,16 +81,31 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         (_inFlightDeadline, _queuedDeadline) = (Math.Min(_inFlightDeadline, _queuedDeadline), long.MaxValue);
         _inFlight.AddRange(_queued);
         _queued.Clear();
-        var own = configuration.Acceptors.FirstOrDefault(acceptor => acceptor.Node == self);
-        var dataSource = own != default && _query is null ? own : configuration.Acceptors[(int)(_nextDataSource++ % (uint)configuration.Acceptors.Length)];
+        var dataSource = ChooseDataSource(register, configuration);
+        var readsOwn = own?.Self == dataSource && _query is null;
         _silent = [.. configuration.Acceptors];
         _unreachable.Clear();
-        _query = QuorumRead.Begin(register, configuration, Known, dataSource, ++_tag, outbox.Requests);
+        _query = new QuorumRead(register, configuration, readsOwn ? own!.Value : Known.Value, dataSource, ++_tag, own);
+        _query.Begin(readsOwn ? null : CollectQuestions(), outbox.Requests);
         (_queriedAt, _retryAt) = (now, now + _timeout.Ticks);
     }
 
+    /// <summary>Encodes the questions of the reads that the current query serves. Returns null if one of them needs the whole value.</summary>
+    public Questions? CollectQuestions()
+    {
+        _asked.Clear();
+        if (own is null || _inFlight.Exists(static read => read.Question is null))
+        {
+            return null;
+        }
+
+        var reads = _inFlight.Take(Questions.MaxCount);
+        _asked.AddRange(reads.Select(static read => read.Ticket));
+        return new Questions([.. reads.Select(static read => new EncodedItem(read.Question!.Encode()))]);
+    }
+
     /// <summary>Handles a reply. Returns true if the query is inconclusive, so that a proposer must run a Paxos round to determine the current value.</summary>
-    public bool OnReply(AcceptorReply reply)
+    public bool OnReply(long now, AcceptorReply reply)
     {
         if (_query is null || reply.Tag != _tag)
         {
@@ -96,15 +115,21 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         _silent.Remove(reply.From);
         switch (_query.OnReply(reply, out var value))
         {
-            case ReadStatus.Current when !value!.Lineage.IsNone: // a register that does not exist yet cannot be read
-                Serial.Set(_queriedAt, value.Serial);
-                CompleteReads(value, ((Report)reply).Accepted);
+            case ReadStatus.Current when value is null:
+                Serial.Set(_queriedAt, _query.Findings!.Serial);
+                CompleteReads(_query.Findings, _query.DataSource.Node);
                 return false;
+            case ReadStatus.Current when !value.Lineage.IsNone: // a register that does not exist yet cannot be read
+                Serial.Set(_queriedAt, value.Serial);
+                Known.Set(now, value, ((Report)reply).Accepted, wasSent: _query.DataSource != own?.Self && _query.HasDelta);
+                CompleteReads(value);
+                return false;
+            case ReadStatus.ValueMissing when _hasMissed: // writes keep overtaking the query, but a round cannot miss
             case ReadStatus.Undecided:
             case ReadStatus.Moved: // the epoch has ended, and a proposer may still have to open the next one
                 return true;
             case ReadStatus.ValueMissing:
-                _retryAt = Immediately; // asks another acceptor for the value at once
+                (_retryAt, _hasMissed) = (Immediately, own is not null); // asks another acceptor for the value at once
                 return false;
             default:
                 return IsContestedAmongReachable();
@@ -138,32 +163,40 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// Handles the proposer's answer to the requested round. Returns the chosen value, if the answer contains it. A value from a different register is
     /// ignored.
     /// </summary>
-    public RegisterValue? OnConfirmed(ProposalAnswer answer, RegisterId register)
+    public RegisterValue? OnConfirmed(long now, NodeId from, ProposalAnswer answer, RegisterId register)
     {
         _confirming = false;
-        if (answer.Delta?.ApplyTo(Known) is not { } value || (register.Epoch > 0 && value.Lineage.Incarnation != register.Id))
+        if (answer.Findings is { } findings && findings.Register == register.Id)
+        {
+            CompleteReads(findings, from);
+        }
+
+        if (answer.Delta?.ApplyTo(Known.Value) is not { } value || (register.Epoch > 0 && value.Lineage.Incarnation != register.Id))
         {
             return null;
         }
 
-        CompleteReads(value, answer.Ballot);
+        Known.Set(now, value, answer.Ballot, wasSent: true);
+        CompleteReads(value);
         return value;
     }
 
     /// <summary>
-    /// Records the value that was chosen with one of this node's changes. If the acceptors are lost later, this node still has a copy that includes the
-    /// changes that it reported as done.
+    /// Records the value that was chosen with one of this node's changes. If the acceptors are lost later, a node that keeps a value still has a
+    /// copy that includes the changes that it reported as done.
     /// </summary>
-    public void Learn(ProposalAnswer answer, RegisterId register)
+    public void Learn(long now, ProposalAnswer answer, RegisterId register)
     {
-        if (answer.Delta?.ApplyTo(Known) is { } value && value.Lineage.Incarnation == register.Id)
+        Known.OnHeight(answer.Height);
+        if (answer.Delta?.ApplyTo(Known.Value) is { } value && value.Lineage.Incarnation == register.Id)
         {
-            (Known, KnownBallot) = (value, answer.Ballot);
+            Known.Set(now, value, answer.Ballot, wasSent: answer.Delta.Full is not null);
         }
     }
 
     public void Expire(long now)
     {
+        Known.Expire(now);
         _queuedDeadline = _queuedDeadline <= now ? Expire(_queued, now) : _queuedDeadline;
         _inFlightDeadline = _inFlightDeadline <= now ? Expire(_inFlight, now) : _inFlightDeadline;
         if (_inFlight.Count == 0)
@@ -174,7 +207,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
     public void Stop()
     {
-        foreach (var (ticket, _) in _queued.Concat(_inFlight))
+        foreach (var (ticket, _, _) in _queued.Concat(_inFlight))
         {
             outbox.Results.Add(new ClientResult(ticket, ClientStatus.Stopped));
         }
@@ -200,10 +233,44 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         return query.IsContested;
     }
 
-    private void CompleteReads(RegisterValue value, Ballot ballot)
+    /// <summary>
+    /// Chooses the acceptor that is asked for the data: the node's own at the first attempt. A reader with questions needs its source in every query, so it
+    /// keeps one until a query fails.
+    /// </summary>
+    private AcceptorId ChooseDataSource(RegisterId register, Configuration configuration)
     {
-        (Known, KnownBallot) = (value, ballot);
-        foreach (var (ticket, _) in _inFlight)
+        var voters = configuration.Acceptors;
+        var local = voters.FirstOrDefault(acceptor => acceptor.Node == self);
+        if (local != default && _query is null && (own is null || (own.Self == local && own.Register == register)))
+        {
+            return local;
+        }
+
+        var index = own is null ? _nextDataSource++ : _query is null ? _nextDataSource : ++_nextDataSource;
+        return voters[(int)(index % (uint)voters.Length)];
+    }
+
+    /// <summary>Completes the reads that have answers. The next query serves the others.</summary>
+    private void CompleteReads(Findings findings, NodeId source)
+    {
+        Known.OnHeight(findings.Height);
+        var answered = 0;
+        for (var i = 0; i < Math.Min(findings.Answers.Length, _asked.Count) && answered < _inFlight.Count; i++)
+        {
+            if (_inFlight[answered].Ticket == _asked[i]) // otherwise the read has timed out
+            {
+                outbox.Results.Add(new ClientResult(_inFlight[answered++].Ticket, ClientStatus.Done, findings.Answers[i].Body) { Source = source });
+            }
+        }
+
+        _inFlight.RemoveRange(0, answered);
+        (_inFlightDeadline, _timeout) = (_inFlight.Count == 0 ? long.MaxValue : _inFlightDeadline, timing.Timeout);
+        ResetQuery();
+    }
+
+    private void CompleteReads(RegisterValue value)
+    {
+        foreach (var (ticket, _, _) in _inFlight)
         {
             outbox.Results.Add(new ClientResult(ticket, ClientStatus.Done, default, value));
         }
@@ -216,14 +283,14 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     private void ResetQuery()
     {
         _query = null;
-        _confirming = false;
+        (_confirming, _hasMissed) = (false, false);
         _retryAt = long.MaxValue;
     }
 
     /// <summary>Ends the reads whose deadline has passed, and returns the earliest deadline of the others.</summary>
-    private long Expire(List<(long Ticket, long Deadline)> reads, long now)
+    private long Expire(List<WaitingRead> reads, long now)
     {
-        foreach (var (ticket, deadline) in reads)
+        foreach (var (ticket, deadline, _) in reads)
         {
             if (deadline <= now)
             {
@@ -234,4 +301,6 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         reads.RemoveAll(read => read.Deadline <= now);
         return reads.Count == 0 ? long.MaxValue : reads.Min(static read => read.Deadline);
     }
+
+    private readonly record struct WaitingRead(long Ticket, long Deadline, IQuestion? Question);
 }

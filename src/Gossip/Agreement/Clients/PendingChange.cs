@@ -16,6 +16,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     /// <summary>See <see cref="Proposal.After"/>. Once it is a serial, all retries must keep it.</summary>
     public long After { get; set; }
 
+    /// <summary>See <see cref="Proposal.Questions"/>.</summary>
+    public Questions? Questions { get; init; }
+
     public NodeId Target { get; set; }
 
     /// <summary>Whether the change goes ahead of all others, as a renewal does.</summary>

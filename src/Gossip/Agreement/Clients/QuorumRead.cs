@@ -5,20 +5,28 @@ namespace Gossip.Agreement;
 /// chosen (committed). No later value can have been chosen before the query started, because an acceptor in that majority would have reported it. Pure (no
 /// I/O or clocks).
 /// </summary>
-internal sealed class QuorumRead
+/// <param name="register">The epoch.</param>
+/// <param name="configuration">The voters of the epoch.</param>
+/// <param name="known">A value that the reader has. If it is current, the acceptors send only its position (revision and digest).</param>
+/// <param name="dataSource">The acceptor that is asked for the data that the reader lacks. The others send only their positions.</param>
+/// <param name="tag">A number that the replies echo, to tell them from replies to other queries.</param>
+/// <param name="own">The reader's acceptor. Its value is used if a majority reports that position.</param>
+internal sealed class QuorumRead(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag, Acceptor? own = null)
 {
     private readonly Dictionary<AcceptorId, Report> _reports = [];
     private readonly HashSet<AcceptorId> _absent = [];
-    private readonly RegisterValue? _known;
-    private readonly AcceptorId _dataSource;
-    private readonly ulong _tag;
 
-    private QuorumRead(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag) =>
-        (Register, Configuration, _known, _dataSource, _tag) = (register, configuration, known, dataSource, tag);
+    public RegisterId Register => register;
 
-    public RegisterId Register { get; }
+    public Configuration Configuration => configuration;
 
-    public Configuration Configuration { get; }
+    public AcceptorId DataSource => dataSource;
+
+    /// <summary>The data source's answers, once a majority has reported the position that they come from.</summary>
+    public Findings? Findings { get; private set; }
+
+    /// <summary>Whether the data source has sent a delta, and not answers.</summary>
+    public bool HasDelta => _reports.GetValueOrDefault(dataSource)?.Delta is not null;
 
     /// <summary>Whether a majority has answered, whether or not the answers agree.</summary>
     public bool IsAnswered => _reports.Count + _absent.Count >= Configuration.Majority;
@@ -30,31 +38,23 @@ internal sealed class QuorumRead
     public bool IsContested => IsAnswered
         && _reports.Values.CountBy(report => (report.Accepted, report.Position)).All(same => same.Value < Configuration.Majority);
 
-    /// <summary>Starts a query.</summary>
-    /// <param name="register">The epoch.</param>
-    /// <param name="configuration">The voters of the epoch.</param>
-    /// <param name="known">The latest value that the reader has. If it is still current, the acceptors send only its position (revision and digest).</param>
-    /// <param name="dataSource">The acceptor that is asked for the data that the reader lacks. The others send only their positions.</param>
-    /// <param name="tag">A number that the replies echo, to tell them from replies to other queries.</param>
-    /// <param name="requests">Receives the requests.</param>
-    public static QuorumRead Begin(
-        RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag, List<AcceptorRequest> requests)
+    /// <summary>Starts the query. The data source gets the questions, if there are any, and is also asked for the delta, in case it ignores them.</summary>
+    public void Begin(Questions? questions, List<AcceptorRequest> requests)
     {
         foreach (var acceptor in configuration.Acceptors)
         {
-            requests.Add(new Query(known?.Position ?? Position.None, acceptor == dataSource) { Register = register, To = acceptor, Tag = tag });
+            var isSource = acceptor == dataSource;
+            requests.Add(new Query(known?.Position ?? Position.None, isSource, isSource ? questions : null) { Register = register, To = acceptor, Tag = tag });
         }
-
-        return new QuorumRead(register, configuration, known, dataSource, tag);
     }
 
     /// <summary>Handles a reply.</summary>
     /// <param name="reply">The reply.</param>
-    /// <param name="value">The current value, once it has been determined.</param>
+    /// <param name="value">The current value, once it has been determined. Null if there are <see cref="Findings"/> instead.</param>
     public ReadStatus OnReply(AcceptorReply reply, out RegisterValue? value)
     {
         value = null;
-        if (reply.Tag != _tag)
+        if (reply.Tag != tag)
         {
             return ReadStatus.Pending;
         }
@@ -80,6 +80,12 @@ internal sealed class QuorumRead
         if (same >= Configuration.Majority)
         {
             value = Find(report.Position);
+            if (value is null && _reports.GetValueOrDefault(dataSource) is { Findings: { } findings } source && source.Position == report.Position)
+            {
+                Findings = findings;
+                return findings.IsSealed ? ReadStatus.Moved : ReadStatus.Current;
+            }
+
             return value is null ? MissingOrPending() : value.NextConfiguration is null ? ReadStatus.Current : ReadStatus.Moved;
         }
 
@@ -87,18 +93,23 @@ internal sealed class QuorumRead
     }
 
     private ReadStatus MissingOrPending() =>
-        _reports.ContainsKey(_dataSource) || _reports.Count == Configuration.Acceptors.Length ? ReadStatus.ValueMissing : ReadStatus.Pending;
+        _reports.ContainsKey(dataSource) || _reports.Count == Configuration.Acceptors.Length ? ReadStatus.ValueMissing : ReadStatus.Pending;
 
     private RegisterValue? Find(Position position)
     {
-        if (_known?.Position == position)
+        if (own?.Value is { } held && held.Position == position)
         {
-            return _known;
+            return held;
+        }
+
+        if (known?.Position == position)
+        {
+            return known;
         }
 
         foreach (var report in _reports.Values)
         {
-            if (report.Delta is { } delta && delta.After == position && delta.ApplyTo(_known) is { } value)
+            if (report.Delta is { } delta && delta.After == position && delta.ApplyTo(known) is { } value)
             {
                 return value;
             }

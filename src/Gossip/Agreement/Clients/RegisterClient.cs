@@ -6,7 +6,8 @@ namespace Gossip.Agreement;
 /// Submits the changes and reads of one node, whether or not the node is a voter. A change keeps its identity across retries, so it is applied at most once.
 /// It is sent to the presumed coordinator, and to the next voter if the coordinator does not answer. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, SeededRandom random, ClientOutbox outbox)
+/// <remarks>With <paramref name="own"/>, the node's acceptor, reads ask <see cref="Questions"/>, and the client keeps no value of its own.</remarks>
+internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, SeededRandom random, ClientOutbox outbox, Acceptor? own = null)
 {
     /// <summary>
     /// The number of unanswered changes at which further ones wait in the backlog. It keeps the queues of the network, the coordinator and the disks short, so
@@ -34,7 +35,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     private const int ProbeDeadlineFactor = 4;
 
     private readonly SortedDictionary<ulong, PendingChange> _pending = [];
-    private readonly ClientReads _reads = new(self.Id, timing, outbox);
+    private readonly ClientReads _reads = new(self.Id, timing, outbox, own);
     private readonly ChangeBacklog _backlog = new();
     private readonly CoordinatorGuess _coordinator = new(timing);
     private int _pendingBytes;
@@ -45,10 +46,13 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     public Configuration? Configuration { get; private set; }
 
     /// <summary>The latest chosen value that this node knows.</summary>
-    public RegisterValue? Known => _reads.Known;
+    public RegisterValue? Known => _reads.Known.Value;
 
     /// <summary>The ballot in which <see cref="Known"/> was chosen.</summary>
-    public Ballot KnownBallot => _reads.KnownBallot;
+    public Ballot KnownBallot => _reads.Known.Ballot;
+
+    /// <inheritdoc cref="KnownValue.Height"/>
+    public long KnownHeight => _reads.Known.Height;
 
     public int WaitingCount => _pending.Count + _backlog.Count + _reads.WaitingCount;
 
@@ -133,12 +137,15 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
     }
 
-    /// <summary>Reads the current value, which includes every change that was decided before this call.</summary>
-    public void Read(long now, long ticket, long deadline)
+    /// <summary>Reads the current value, which includes every change that was decided before this call. With a question, the result may be its answer.</summary>
+    public void Read(long now, long ticket, long deadline, IQuestion? question = null)
     {
-        _reads.Add(ticket, deadline);
+        _reads.Add(ticket, deadline, question);
         UpdateReads(now);
     }
+
+    /// <inheritdoc cref="KnownValue.Trim"/>
+    public void TrimKnown(bool isStandby) => _reads.Known.Trim(Register, isStandby);
 
     /// <summary>Handles the answer of a node's proposer.</summary>
     public void OnAnswer(long now, NodeId from, ProposalAnswer answer)
@@ -157,14 +164,14 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         {
             case Verdict.Decided:
                 _coordinator.OnAnswer(now, from);
-                CompleteWithAnswer(now, pending, ClientStatus.Done, answer);
+                CompleteWithAnswer(now, from, pending, ClientStatus.Done, answer);
                 break;
             case Verdict.Stale:
                 // The result has been discarded, so a retry cannot get it either. This happens only if two processes share one identity.
-                CompleteWithAnswer(now, pending, ClientStatus.Unknown, answer);
+                CompleteWithAnswer(now, from, pending, ClientStatus.Unknown, answer);
                 break;
             case Verdict.Forgotten:
-                CompleteWithAnswer(now, pending, ClientStatus.Forgotten, answer);
+                CompleteWithAnswer(now, from, pending, ClientStatus.Forgotten, answer);
                 break;
             case Verdict.NeedsSerial when pending.After == Proposal.NoSerial:
                 _coordinator.OnAnswer(now, from);
@@ -207,7 +214,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             return;
         }
 
-        if (_reads.OnReply(reply))
+        if (_reads.OnReply(now, reply))
         {
             RequestConfirmation(now);
         }
@@ -314,6 +321,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         {
             BeganAt = now,
             IsUrgent = isUrgent,
+            Questions = ticket == 0 ? _reads.CollectQuestions() : body.IsEmpty && own is not null ? Questions.None : null,
             AttemptTimeout = TimeSpan.FromTicks(Math.Max(_coordinator.InitialTimeout.Ticks, minTimeout.Ticks)),
         };
         _pending.Add(pending.Id.Sequence, pending);
@@ -321,13 +329,13 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         Send(now, pending, takeOver: false);
     }
 
-    private void CompleteWithAnswer(long now, PendingChange pending, ClientStatus status, ProposalAnswer answer)
+    private void CompleteWithAnswer(long now, NodeId from, PendingChange pending, ClientStatus status, ProposalAnswer answer)
     {
         _coordinator.OnCompleted(now - pending.BeganAt);
         Complete(pending, status, answer.Result);
         if (pending.Ticket == 0)
         {
-            if (_reads.OnConfirmed(answer, Register) is { Configuration: { Epoch: > 0 } configuration } value)
+            if (_reads.OnConfirmed(now, from, answer, Register) is { Configuration: { Epoch: > 0 } configuration } value)
             {
                 FollowEpoch(now, value.GetRegisterId(default), configuration);
             }
@@ -336,7 +344,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
         else
         {
-            _reads.Learn(answer, Register);
+            _reads.Learn(now, answer, Register);
         }
     }
 
@@ -400,6 +408,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         var change = new Change(pending.Id, FirstOutstanding, pending.Body);
         var remaining = TimeSpan.FromTicks(pending.Deadline - now);
         var registerId = Register.Epoch > 0 ? Register.Id : Guid.Empty;
-        outbox.Proposals.Add((pending.Target, new Proposal(change, remaining, takeOver, Known?.Position ?? Position.None, registerId, pending.After)));
+        var proposal = new Proposal(change, remaining, takeOver, Known?.Position ?? Position.None, registerId, pending.After, pending.Questions);
+        outbox.Proposals.Add((pending.Target, proposal));
     }
 }

@@ -58,6 +58,10 @@ internal sealed record Report([Field(6)] Ballot Accepted, [Field(8)] Position Po
     /// <summary>Whether the acceptor's node is fetching a large state, and cannot vote until it has that.</summary>
     [Field(40)]
     public bool IsCatchingUp { get; init; }
+
+    /// <summary>The answers to the query's questions, from the value at <see cref="Position"/>.</summary>
+    [Field(50)]
+    public Findings? Findings { get; init; }
 }
 
 /// <summary>The epoch of the request is over.</summary>

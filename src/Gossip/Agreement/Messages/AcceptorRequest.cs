@@ -45,8 +45,9 @@ internal sealed record Accept(
 /// <summary>Asks for the accepted value, without changing the acceptor's state.</summary>
 /// <param name="Known">The position of the reader's value.</param>
 /// <param name="WantsDelta">Whether to send the delta from the reader's value. The reader needs it from only one acceptor.</param>
+/// <param name="Questions">Questions to answer in place of the delta.</param>
 [WireKind(3)]
-internal sealed record Query([Field(8)] Position Known, [Field(11)] bool WantsDelta) : AcceptorRequest;
+internal sealed record Query([Field(8)] Position Known, [Field(11)] bool WantsDelta, [Field(50)] Questions? Questions = null) : AcceptorRequest;
 
 /// <summary>
 /// Sends the value to a future voter before the current epoch is sealed (ended). This ensures that an epoch never starts with voters that cannot receive the

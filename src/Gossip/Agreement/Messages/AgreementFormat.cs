@@ -10,6 +10,8 @@ internal sealed class AgreementFormat(ValueFormat values)
     public static byte[] Encode(AcceptorRequest request) => WireEncoding.Encode(request, AcceptorRequest.Write, Overhead + request switch
     {
         Accept accept => accept.Delta.SizeHint,
+        Query { Questions: { } questions } => questions.SizeHint,
+        Inquiry inquiry => inquiry.Body.Length,
         Stage stage => stage.Value.Encoded.Length,
         Install install => install.Value.Encoded.Length,
         _ => 0,
@@ -19,6 +21,8 @@ internal sealed class AgreementFormat(ValueFormat values)
     {
         Promise promise => promise.Delta.SizeHint,
         Report { Delta: { } delta } => delta.SizeHint,
+        Report { Findings: { } findings } => findings.SizeHint,
+        InquiryReply inquired => inquired.Body.Length,
         RegisterCopy { Value: { } value } => value.Encoded.Length,
         StateChunk chunk => chunk.Bytes.Length,
         _ => 0,

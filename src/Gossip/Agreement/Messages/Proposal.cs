@@ -12,6 +12,7 @@ namespace Gossip.Agreement;
 /// The <see cref="RegisterValue.Serial"/> of a value that was chosen before any attempt could apply the change. The proposer refuses the change if a later
 /// result has been forgotten. Null if the client has an older library version, whose changes are not checked.
 /// </param>
+/// <param name="Questions">With an empty change: questions to answer from the chosen value, in place of the delta.</param>
 [WireMessage]
 internal sealed partial record Proposal(
     [Field(1)] Change Change,
@@ -19,10 +20,14 @@ internal sealed partial record Proposal(
     [Field(3)] bool TakeOver,
     [Field(4)] Position Known,
     [Field(5, IsOptional = true)] Guid Register = default,
-    long? After = null)
+    long? After = null,
+    [Field(40)] Questions? Questions = null)
 {
     /// <summary>The value of <see cref="After"/> while the client has no recent serial. The proposer answers with one, and does not apply the change.</summary>
     public const long NoSerial = 0;
+
+    /// <summary>The size of the change and the questions, in bytes.</summary>
+    public int Size => Change.Body.Length + (Questions?.SizeHint ?? 0);
 
     /// <summary>Holds <see cref="After"/> plus one, because a field with 0 is not written.</summary>
     [Field(6)]
@@ -48,4 +53,13 @@ internal sealed partial record ProposalAnswer(
     [Field(5)] NodeInstance Leader = default,
     [Field(6)] ValueDelta? Delta = null,
     [Field(7, When = nameof(ProposalAnswer.Delta))] Ballot Ballot = default,
-    [Field(8, Max = long.MaxValue - 1)] long Serial = Proposal.NoSerial);
+    [Field(8, Max = long.MaxValue - 1)] long Serial = Proposal.NoSerial)
+{
+    /// <summary>The answers to <see cref="Proposal.Questions"/>.</summary>
+    [Field(40)]
+    public Findings? Findings { get; init; }
+
+    /// <summary>The <see cref="IRegisterState.Height"/> of the chosen value, in a register whose clients keep no value. Otherwise 0.</summary>
+    [Field(41)]
+    public long Height { get; init; }
+}

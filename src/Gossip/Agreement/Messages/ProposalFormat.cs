@@ -7,10 +7,11 @@ internal sealed class ProposalFormat(ValueFormat values)
 {
     private const int Overhead = 256;
 
-    public static byte[] Encode(Proposal proposal) => WireEncoding.Encode(proposal, Proposal.Write, Overhead + proposal.Change.Body.Length);
+    public static byte[] Encode(Proposal proposal) =>
+        WireEncoding.Encode(proposal, Proposal.Write, Overhead + proposal.Size);
 
     public static byte[] Encode(ProposalAnswer answer) =>
-        WireEncoding.Encode(answer, ProposalAnswer.Write, Overhead + answer.Result.Length + (answer.Delta?.SizeHint ?? 0));
+        WireEncoding.Encode(answer, ProposalAnswer.Write, Overhead + answer.Result.Length + (answer.Delta?.SizeHint ?? answer.Findings?.SizeHint ?? 0));
 
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Proposal proposal) => Proposal.TryRead(bytes, out proposal);
 

@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Passes clients' changes to this node's proposer, and creates the answers. Pure (no I/O or clocks).</summary>
-internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
+internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, IAnswerer? answerer = null)
 {
     /// <summary>The maximum total size of the pending changes, in bytes: about ten times the largest change. Further changes are refused as busy.</summary>
     private const long MaxBytes = 32 * 1024 * 1024;
@@ -13,9 +13,13 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     /// </summary>
     private const int MaxDeltaCopies = 4;
 
+    /// <summary>The size of the answers to questions at which the further readers of a round get none, and ask again.</summary>
+    private const int MaxRoundAnswerBytes = 16 * 1024 * 1024;
+
     private readonly Dictionary<long, Proposal> _pending = [];
     private readonly Dictionary<(NodeInstance Client, Position Known), int> _deltaCopies = [];
     private Ballot _answeredRound;
+    private int _answerBytes;
     private long _bytes;
     private long _lastTicket;
 
@@ -28,7 +32,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     /// </summary>
     public ProposalAnswer? Submit(long now, Proposal proposal)
     {
-        if (_bytes + proposal.Change.Body.Length > MaxBytes && !proposer.IsUrgent(proposal.Change))
+        if (_bytes + proposal.Size > MaxBytes && !proposer.IsUrgent(proposal.Change))
         {
             return new ProposalAnswer(proposal.Change.Id, Verdict.Busy);
         }
@@ -44,7 +48,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
         var maxTicks = timing.SessionRetention.Ticks / 2;
         var ticket = ++_lastTicket;
         _pending.Add(ticket, proposal);
-        _bytes += proposal.Change.Body.Length;
+        _bytes += proposal.Size;
         proposer.Submit(now, ticket, proposal.Change, now + Math.Min(proposal.Remaining.Ticks, maxTicks), proposal.TakeOver, proposal.After);
         return null;
     }
@@ -53,29 +57,52 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing)
     /// Creates the answer to a finished change. Call this before the next call to the proposer. Otherwise the proposer's history may have moved on, and the
     /// answer may need the whole value instead of a few batches.
     /// </summary>
-    public ProposalAnswer CreateAnswer(ProposalOutcome outcome)
+    public ProposalAnswer CreateAnswer(ProposalOutcome outcome, long now = 0)
     {
         if (!_pending.Remove(outcome.Ticket, out var proposal))
         {
             throw new InvalidOperationException($"Ticket {outcome.Ticket} was already answered, or does not exist.");
         }
 
-        _bytes -= proposal.Change.Body.Length;
-        var delta = outcome is { Verdict: Verdict.Decided, Value: { } value } && (proposal.Change.Body.IsEmpty || TryCountDelta(proposal, outcome.Ballot))
-            ? proposer.DeltaSince(proposal.Known, value)
+        _bytes -= proposal.Size;
+        var decided = outcome.Verdict == Verdict.Decided ? outcome.Value : null;
+        if (decided is not null && outcome.Ballot != _answeredRound)
+        {
+            (_answeredRound, _answerBytes) = (outcome.Ballot, 0);
+            _deltaCopies.Clear();
+        }
+
+        var findings = decided is null ? null : Answer(now, proposal.Questions, decided);
+        var delta = decided is not null && findings is null && (proposal.Change.Body.IsEmpty || TryCountDelta(proposal))
+            ? proposer.DeltaSince(proposal.Known, decided)
             : null;
         delta = delta?.Full is null || proposal.Change.Body.IsEmpty ? delta : null; // the whole value is sent only for a read
         var serial = proposal.After is not null && outcome.Value is { } chosen ? chosen.Serial : Proposal.NoSerial;
         return new ProposalAnswer(
-            proposal.Change.Id, outcome.Verdict, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot, serial);
+            proposal.Change.Id, outcome.Verdict, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot, serial)
+        {
+            Findings = findings,
+            Height = answerer is null ? 0 : decided?.State.Height ?? 0,
+        };
     }
 
-    private bool TryCountDelta(Proposal proposal, Ballot round)
+    private Findings? Answer(long now, Questions? questions, RegisterValue value)
     {
-        if (round != _answeredRound)
+        if (questions is null || answerer is null)
         {
-            _answeredRound = round;
-            _deltaCopies.Clear();
+            return null;
+        }
+
+        var findings = (_answerBytes < MaxRoundAnswerBytes ? questions : Questions.None).Answer(now, answerer, value);
+        _answerBytes += findings.SizeHint;
+        return findings;
+    }
+
+    private bool TryCountDelta(Proposal proposal)
+    {
+        if (proposal.Known == Position.None)
+        {
+            return false; // the client has no value to apply a delta to
         }
 
         var key = (proposal.Change.Id.Session, proposal.Known);

@@ -14,6 +14,7 @@ internal sealed class LocalCopy(AgreementContext context)
     /// <summary>Records when this node got its current copy of the register, and the greatest height (version number) of the state that it has seen.</summary>
     public void Update(long now)
     {
+        OnHeight(context.Client.KnownHeight);
         var held = context.Lineage.IsNone ? null : GetLatestCopy(context.Lineage.Incarnation).Value;
         if (!ReferenceEquals(held, _currentCopy))
         {

@@ -69,15 +69,14 @@ public sealed class GossipLocks : IGossipLocks
     public async Task<LockHolder?> FindAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return HoldersOf(await _source.ReadAsync(cancellationToken).ConfigureAwait(false), name).FirstOrDefault();
+        return (await _source.ReadAsync(new ReadQuestion(ReadKind.Holder, name), cancellationToken).ConfigureAwait(false)).Holders.FirstOrDefault();
     }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<LockHolder>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var state = await _source.ReadAsync(cancellationToken).ConfigureAwait(false);
-        return [.. state.Locks.Locks.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).SelectMany(name => HoldersOf(state, name))];
+        return [.. (await _source.ReadAllAsync(new ReadQuestion(ReadKind.Holders, prefix), cancellationToken).ConfigureAwait(false)).Holders];
     }
 
     /// <inheritdoc/>
@@ -86,9 +85,9 @@ public sealed class GossipLocks : IGossipLocks
         ArgumentNullException.ThrowIfNull(name);
         var isFirst = true;
         LockHolder? last = null;
-        await foreach (var state in _source.WatchAsync(_node, cancellationToken).ConfigureAwait(false))
+        await foreach (var answer in _source.WatchAsync(_node, () => new ReadQuestion(ReadKind.Holder, name), cancellationToken).ConfigureAwait(false))
         {
-            var holder = HoldersOf(state, name).FirstOrDefault();
+            var holder = answer.Holders.FirstOrDefault();
             if (isFirst || holder?.Token != last?.Token)
             {
                 (isFirst, last) = (false, holder);
@@ -99,8 +98,4 @@ public sealed class GossipLocks : IGossipLocks
 
     /// <inheritdoc cref="Elections.EndAllAsync"/>
     internal Task EndLeadershipsAsync() => _elections.EndAllAsync();
-
-    private static IEnumerable<LockHolder> HoldersOf(CoordinationState state, string name) =>
-        state.FindLock(name)?.Holders.Select(holder => (holder.Key, holder.Value, Lease: state.FindLease(holder.Value.Lease)!))
-            .Select(holder => new LockHolder(name, holder.Lease.Owner, holder.Lease.Address, holder.Key, holder.Value.IsShared)) ?? [];
 }

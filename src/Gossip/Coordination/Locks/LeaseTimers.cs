@@ -82,7 +82,12 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
     private bool _isIdle;
     private CoordinationState? _chosen;
     private long _watchersNotifiedAt;
-    private CoordinationState? _pendingNotifications;
+
+    /// <summary>The state that the watching nodes were last notified of, while they have not been notified of a later one.</summary>
+    private CoordinationState? _notified;
+
+    /// <summary>What the watching nodes watch.</summary>
+    public WatchFilter Filter { get; } = new();
 
     /// <summary>
     /// The notifications to send to waiting and watching nodes. After each call to the agreement engine, the owner of this object sends them and clears the
@@ -93,12 +98,12 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
     public long NextDeadline =>
         Math.Min(
             _isIdle ? long.MaxValue : _checkedAt + (_scanAt > _counted ? _scanAt - _counted : Period.Ticks),
-            _pendingNotifications is null ? long.MaxValue : _watchersNotifiedAt + MinNotificationInterval.Ticks);
+            _notified is null ? long.MaxValue : _watchersNotifiedAt + MinNotificationInterval.Ticks);
 
     public void OnBecameCoordinator(long now, RoundNote? note)
     {
         (_checkedAt, _scanAt, _pausedSince, _clockOffset) = (now, _counted, _counted, -now);
-        (_chosen, _pendingNotifications, _isIdle, _notedLeases) = (null, null, false, []);
+        (_chosen, _notified, _isIdle, _notedLeases) = (null, null, false, []);
         _renewedAt.Clear();
         if (note is not { Age.Ticks: <= TimersNote.MaxTicks } || TimersNote.Read(note.Body.Span) is not { } timers)
         {
@@ -180,7 +185,7 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
         }
 
         NotifyHolders(coordinationState, coordinationState.Locks.GrantsSince(previous.Version).Where(static grant => grant.HasWaited));
-        _pendingNotifications = coordinationState.Locks.Watching.IsEmpty ? null : coordinationState;
+        _notified = coordinationState.Locks.Watching.IsEmpty ? null : _notified ?? previous;
         NotifyWatchers(now);
     }
 
@@ -201,10 +206,11 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
 
     private void NotifyWatchers(long now)
     {
-        if (_pendingNotifications is { } state && now - _watchersNotifiedAt >= MinNotificationInterval.Ticks)
+        if (_notified is { } before && _chosen is { } state && now - _watchersNotifiedAt >= MinNotificationInterval.Ticks)
         {
-            (_pendingNotifications, _watchersNotifiedAt) = (null, now);
-            _events.AddRange(state.Locks.Watching.Select(lease => (state.Locks.Leases[lease].Owner, new CoordinationEvent(0, 0, 0, state.Version))));
+            var nodes = Filter.Select(now, state.Locks.Watching.Select(lease => state.Locks.Leases[lease].Owner), before, state);
+            (_notified, _watchersNotifiedAt) = (null, now);
+            _events.AddRange(nodes.Select(node => (node, new CoordinationEvent(0, 0, 0, state.Version))));
         }
     }
 

@@ -13,6 +13,8 @@ namespace Gossip.Coordination;
 internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 {
     private readonly LeaseTimers _leaseTimers;
+    private readonly ReadAnswerer _answerer = new();
+    private readonly WatchedNames _watched;
     private readonly Feed<long> _versions = new(-1); // the highest version number that this node knows
     private readonly TimeProvider _time;
     private readonly TimeSpan _operationTimeout;
@@ -25,7 +27,8 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     {
         (_time, _operationTimeout) = (node.TimeProvider, options.OperationTimeout);
         _leaseTimers = new LeaseTimers(GetFloor);
-        Agreement = new AgreementHost(node, NodeCoordination.Role, setup with { Maintenance = _leaseTimers }, store, metrics, this);
+        Agreement = new AgreementHost(node, NodeCoordination.Role, setup with { Maintenance = _leaseTimers, Answerer = _answerer }, store, metrics, this);
+        (Reads, _watched) = (new NodeReads(node, Agreement, _operationTimeout), new WatchedNames(Agreement));
         Locks = new NodeLocks(node, Agreement, options, Encode, _versions);
         _cleanupTask = Scheduler.For(_time).Start(CleanUpWhenEndedAsync);
         Agreement.Start();
@@ -34,6 +37,8 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     public AgreementHost Agreement { get; }
 
     public NodeLocks Locks { get; }
+
+    public NodeReads Reads { get; }
 
     public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
         (CoordinationState)(await Agreement.ReadAsync(_operationTimeout, cancellationToken).ConfigureAwait(false)).State;
@@ -46,47 +51,50 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
             return new CoordinationResult(CoordinationOutcome.Unsupported, 0);
         }
 
-        _versions.Advance(result.Version);
+        if (write is WriteStore edits && _watched.IsConcerned(edits))
+        {
+            _versions.Advance(result.Version);
+        }
+
         return result;
     }
 
     /// <summary>
-    /// Enumerates the states of the lock store until the node stops. The watch survives the loss of a majority, a change of coordinator, and the replacement of
-    /// the register.
+    /// Runs <see cref="ICoordination.WatchAsync"/> until the node stops. The watch survives the loss of a majority, a change of coordinator, and the replacement
+    /// of the register, because each answer comes from an ordinary read. Notifications and the answers to renewals only tell it when to read.
     /// </summary>
-    public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var first = ask();
+        var name = new WatchedName(ReadQuestion.ToSendable(first.Key), IsLock: first.Kind == ReadKind.Holder);
+        _watched.Update(name, isStarting: true);
         Locks.UpdateWatchCount(isStarting: true);
         try
         {
-            CoordinationState? seen = null;
+            ReadAnswer? seen = null;
 
             // Stop as soon as the register's processing loop has ended, because reads then fail immediately. If many watches kept retrying, they would
             // occupy all threads, and leave none for CleanUpWhenEndedAsync to complete _versions.
             while (!Agreement.Pump.Ended.IsCompleted && _versions.Read(out var latest, out var next))
             {
-                var isSameRegister = seen?.Register == _register.Value;
-                if (isSameRegister && latest <= seen!.Version)
+                if (seen?.Register == _register.Value && latest <= seen.Version)
                 {
                     await next.WaitAsync(cancellationToken).ConfigureAwait(false);
                 }
-                else if (await TryReadAsync(isSameRegister ? latest : long.MaxValue, cancellationToken).ConfigureAwait(false) is { } state)
+                else if (await TryReadAsync(ask(), cancellationToken).ConfigureAwait(false) is { } answer)
                 {
-                    _versions.Advance(state.Version);
-
-                    // The voters have a lower version than expected if the stored data was lost and created anew. Another read may have learned more since.
-                    _versions.PublishIf(state.Version, (current, read) => current == latest && read < latest);
-                    if (state.Register != seen?.Register || state.Version > seen.Version)
-                    {
-                        seen = state;
-                        yield return state;
-                    }
+                    // The voters have a lower version than expected if the stored data was lost and created anew. A higher version is not published, because
+                    // two watches would then keep waking each other while other keys are written.
+                    _versions.PublishIf(answer.Version, (current, read) => current == latest && read < latest);
+                    seen = new ReadAnswer(answer.Version, answer.Clock, answer.Register);
+                    yield return answer;
                 }
             }
         }
         finally
         {
             Locks.UpdateWatchCount(isStarting: false);
+            _watched.Update(name, isStarting: false);
         }
     }
 
@@ -104,7 +112,34 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
         }
 
         _leaseTimers.Events.Clear();
+        _watched.Announce();
+        if (_answerer.SnapshotCount > 0)
+        {
+            _answerer.Expire(Agreement.Pump.Now, Agreement.Held?.State as CoordinationState);
+        }
     }
+
+    byte[]? IRegisterExtension.OnInquiry(AgreementEngine engine, long now, NodeInstance from, ReadOnlySpan<byte> body)
+    {
+        if (body.Length > CoordinationInquiry.MaxBytes || !CoordinationInquiry.TryRead(body, out var inquiry))
+        {
+            return null;
+        }
+
+        if (inquiry.Page is { } question)
+        {
+            return _answerer.AnswerPage(now, question);
+        }
+
+        if (_leaseTimers.Filter.Set(now, from, inquiry.Watched) && engine is { IsLeading: true, Known.State.Height: var version })
+        {
+            _leaseTimers.Events.Add((from, new CoordinationEvent(0, 0, 0, version))); // the node's former names may have hidden a change from a new watch
+        }
+
+        return null;
+    }
+
+    void IRegisterExtension.OnInquiryReply(NodeId from, InquiryReply reply) => Reads.OnReply(from, reply);
 
     bool IRegisterExtension.AcceptsChange(ReadOnlySpan<byte> change) => !OperationFormat.IsInternal(change);
 
@@ -130,27 +165,17 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 
     private long GetFloor() => (long)HybridTimestamp.ToMicros(_time.GetUtcNow());
 
-    /// <summary>
-    /// Gets the locally known state if it has at least the given version, and otherwise reads the state from the voters. Returns null if the voters do not
-    /// answer.
-    /// </summary>
-    private async ValueTask<CoordinationState?> TryReadAsync(long version, CancellationToken cancellationToken)
+    /// <summary>Returns null if the voters do not answer.</summary>
+    private async ValueTask<ReadAnswer?> TryReadAsync(ReadQuestion question, CancellationToken cancellationToken)
     {
-        if (Agreement.Known is { } known && known.State.Height >= version && known.Lineage.Incarnation == _register.Value)
-        {
-            return StateOf(known);
-        }
-
         try
         {
-            return StateOf(await Agreement.ReadAsync(_operationTimeout, cancellationToken).ConfigureAwait(false));
+            return await Reads.ReadAllAsync(question, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is CoordinationUnavailableException or GossipStateException)
         {
             return null;
         }
-
-        static CoordinationState StateOf(RegisterValue value) => (CoordinationState)value.State with { Register = value.Lineage.Incarnation };
     }
 
     /// <summary>Marks all locks as lost once the register's processing loop has ended, because nothing renews the lease after that.</summary>

@@ -167,16 +167,14 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         }
     }
 
+    /// <summary>Reads the whole state, to inspect it. A node that does not vote must fetch it, so no public call does this.</summary>
     public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
         await GetHostAsync(createIfMissing: false, cancellationToken).ConfigureAwait(false) is { } host
             ? await host.ReadAsync(cancellationToken).ConfigureAwait(false)
-            : CoordinationState.Empty; // a read, such as a dashboard's, does not create the register
+            : CoordinationState.Empty;
 
-    public async IAsyncEnumerable<StorePage> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var state = await ReadAsync(cancellationToken).ConfigureAwait(false);
-        yield return new StorePage(state.Version, state.Clock, [.. state.List(prefix)]);
-    }
+    public ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken) =>
+        Host is { } host ? host.Reads.ReadAsync(question, cancellationToken) : OpenAndReadAsync(question, cancellationToken);
 
     public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
     {
@@ -196,12 +194,12 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         return result;
     }
 
-    public async IAsyncEnumerable<CoordinationState> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
-        await foreach (var state in host.WatchAsync(cancellationToken).ConfigureAwait(false))
+        await foreach (var answer in host.WatchAsync(ask, cancellationToken).ConfigureAwait(false))
         {
-            yield return state;
+            yield return answer;
         }
     }
 
@@ -228,6 +226,11 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
             await host.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    private async ValueTask<ReadAnswer> OpenAndReadAsync(ReadQuestion question, CancellationToken cancellationToken) =>
+        await GetHostAsync(createIfMissing: false, cancellationToken).ConfigureAwait(false) is { } host
+            ? await host.Reads.ReadAsync(question, cancellationToken).ConfigureAwait(false)
+            : question.Answer(CoordinationState.Empty, Guid.Empty); // a read, such as a dashboard's, does not create the register
 
     /// <summary>Gets the register's host on this node, and creates the register if it does not exist.</summary>
     private async ValueTask<CoordinationHost> GetOrCreateHostAsync(CancellationToken cancellationToken) =>

@@ -39,14 +39,16 @@ public sealed class GossipStore : IGossipStore
     public async Task<StoreEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return ToPublicEntry((await _source.ReadAsync(cancellationToken).ConfigureAwait(false)).Find(key));
+        var answer = await _source.ReadAsync(new ReadQuestion(ReadKind.Entry, key), cancellationToken).ConfigureAwait(false);
+        return ToPublicEntry(answer.Entries.FirstOrDefault());
     }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<StoreEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        return [.. (await _source.ReadAsync(cancellationToken).ConfigureAwait(false)).List(prefix).Select(entry => ToPublicEntry(entry)!)];
+        var answer = await _source.ReadAllAsync(new ReadQuestion(ReadKind.Entries, prefix), cancellationToken).ConfigureAwait(false);
+        return [.. answer.Entries.Select(entry => new StoreEntry(entry, _types))];
     }
 
     /// <inheritdoc/>
@@ -102,9 +104,9 @@ public sealed class GossipStore : IGossipStore
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfNegative(after);
         var reader = new StoreReader(prefix, after);
-        await foreach (var state in _source.WatchAsync(_node, cancellationToken).ConfigureAwait(false))
+        await foreach (var answer in _source.WatchAsync(_node, () => reader.Question, cancellationToken).ConfigureAwait(false))
         {
-            foreach (var (change, position, hasGap) in reader.Read(state))
+            foreach (var (change, position, hasGap) in reader.Read(answer))
             {
                 yield return new StoreChange(change.Key, ToPublicEntry(change.Entry), position, hasGap);
             }

@@ -60,7 +60,8 @@ public sealed class QuorumReadTests
     private (ReadStatus Status, string Text) Read(RegisterValue? known, int nearest, params int[] answering)
     {
         List<AcceptorRequest> requests = [];
-        var read = QuorumRead.Begin(_cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration, known, _cluster.Ids[nearest], 3, requests);
+        var read = new QuorumRead(_cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration, known, _cluster.Ids[nearest], 3);
+        read.Begin(questions: null, requests);
         var (status, value) = (ReadStatus.Pending, default(RegisterValue));
         foreach (var i in answering)
         {

@@ -1,0 +1,54 @@
+namespace Gossip.Agreement;
+
+/// <summary>The latest chosen value that a client keeps, so that it gets later values as deltas. Pure (no I/O or clocks).</summary>
+/// <param name="own">
+/// The node's acceptor, if reads ask <see cref="Questions"/>. The client then keeps a value only on a standby, and for a while after a voter has sent one.
+/// </param>
+internal sealed class KnownValue(Acceptor? own)
+{
+    /// <summary>How long a value is kept that a voter sent in place of answers. Such a voter has an older version, and would send it whole again.</summary>
+    private static readonly long Retention = TimeSpan.FromMinutes(1).Ticks;
+
+    public RegisterValue? Value { get; private set; }
+
+    /// <summary>The ballot in which <see cref="Value"/> was chosen.</summary>
+    public Ballot Ballot { get; private set; }
+
+    /// <summary>The greatest height that an answer has named. A successor must start above it, even if this node has no value.</summary>
+    public long Height { get; private set; }
+
+    /// <summary>The time at which <see cref="Expire"/> is due.</summary>
+    public long KeptUntil { get; private set; } = long.MaxValue;
+
+    public void OnHeight(long height) => Height = Math.Max(Height, height);
+
+    public void Set(long now, RegisterValue value, Ballot ballot, bool wasSent)
+    {
+        (Value, Ballot) = (value, ballot);
+        KeptUntil = wasSent && own is not null ? now + Retention : KeptUntil;
+    }
+
+    public void Expire(long now) => KeptUntil = KeptUntil <= now ? long.MaxValue : KeptUntil;
+
+    /// <summary>Drops a value that is not needed, and replaces one that the acceptor has too, so that the node does not hold the state twice.</summary>
+    public void Trim(RegisterId register, bool isStandby)
+    {
+        if (own is null)
+        {
+            return;
+        }
+
+        if (!isStandby && KeptUntil == long.MaxValue)
+        {
+            Value = null;
+        }
+        else if (own.Value is { } held && held.Position == Value?.Position)
+        {
+            Value = held;
+        }
+        else if (isStandby && own.Register == register && (Value?.Lineage.Incarnation != register.Id || Value.Position.Revision < own.Value!.Position.Revision))
+        {
+            (Value, Ballot) = (own.Value, own.AcceptedBallot); // a standby copies only chosen values
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using Gossip.Wire;
+
+namespace Gossip.Agreement;
+
+/// <summary>Names the part of a register's state that a read needs, so that a voter can answer it without sending the value.</summary>
+internal interface IQuestion
+{
+    /// <summary>Encodes the question, in at most <see cref="Questions.MaxQuestionBytes"/> bytes. A read from the node's own acceptor does not call it.</summary>
+    byte[] Encode();
+}
+
+/// <summary>Answers the questions of other nodes. Pure (no I/O or clocks).</summary>
+internal interface IAnswerer
+{
+    /// <summary>Answers a question from a value, which may not be chosen yet. Never throws. The answer is empty if the question is not understood.</summary>
+    byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question);
+}
+
+/// <summary>The questions of the reads that share a message. A node of an older library version ignores them, and sends the value.</summary>
+[WireMessage]
+internal sealed partial record Questions([Field(1, MaxCount = Questions.MaxCount)] ImmutableArray<EncodedItem> Items)
+{
+    public const int MaxCount = 1024;
+
+    /// <summary>The greatest size of a question, which has room for two keys.</summary>
+    public const int MaxQuestionBytes = 1536;
+
+    /// <summary>The size of the answers at which further questions are left for the next message. With the largest answer, it still fits in a frame.</summary>
+    private const int UsualAnswerBytes = 256 * 1024;
+
+    /// <summary>No questions. The sender wants neither answers nor the value.</summary>
+    public static Questions None { get; } = new([]);
+
+    public int SizeHint => EncodedItem.SizeOf(Items);
+
+    /// <summary>Answers the first questions, at least one.</summary>
+    public Findings Answer(long now, IAnswerer answerer, RegisterValue value)
+    {
+        var answers = ImmutableArray.CreateBuilder<EncodedItem>();
+        for (var bytes = 0; answers.Count < Items.Length && bytes < UsualAnswerBytes; bytes += answers[^1].Body.Length)
+        {
+            answers.Add(new EncodedItem(answerer.Answer(now, value, Items[answers.Count].Body.Span)));
+        }
+
+        return new Findings(answers.DrainToImmutable(), value.Lineage.Incarnation, value.Serial, value.State.Height, value.NextConfiguration is not null);
+    }
+
+    private bool IsWellFormed() => Items.All(static item => item.Body.Length <= MaxQuestionBytes);
+}
+
+/// <summary>The answers to <see cref="Questions"/>, and what else a reader needs to know of the value that they come from.</summary>
+/// <param name="Answers">The answers to the first questions, in their order.</param>
+/// <param name="Register">The incarnation of the register.</param>
+/// <param name="Serial">The <see cref="RegisterValue.Serial"/> of the value.</param>
+/// <param name="Height">The <see cref="IRegisterState.Height"/> of the value.</param>
+/// <param name="IsSealed">Whether the value is the last one of its epoch.</param>
+[WireMessage]
+internal sealed partial record Findings(
+    [Field(1, MaxCount = Questions.MaxCount)] ImmutableArray<EncodedItem> Answers,
+    [Field(2, IsOptional = true)] Guid Register,
+    [Field(3, Max = long.MaxValue - 1)] long Serial,
+    [Field(4)] long Height,
+    [Field(5)] bool IsSealed)
+{
+    public int SizeHint => EncodedItem.SizeOf(Answers);
+}
+
+/// <summary>A question or an answer, which only the owner of the register interprets.</summary>
+[WireMessage]
+internal readonly partial record struct EncodedItem([Field(1)] ReadOnlyMemory<byte> Body)
+{
+    /// <summary>The most bytes that the keys and lengths of an item take.</summary>
+    private const int Overhead = 12;
+
+    public static int SizeOf(ImmutableArray<EncodedItem> items) => items.Sum(static item => item.Body.Length + Overhead);
+}

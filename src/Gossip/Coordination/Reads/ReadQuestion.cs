@@ -1,0 +1,153 @@
+using System.Collections.Immutable;
+using System.Text;
+using Gossip.Agreement;
+using Gossip.Wire;
+
+namespace Gossip.Coordination;
+
+/// <summary>A read of a part of the locks or the store. A node that holds the state answers it itself, and any other node sends it to a voter.</summary>
+/// <param name="Kind">What to read.</param>
+/// <param name="Key">The key, the name of the lock, or the prefix of either.</param>
+[WireMessage(RefusesUnknown = true)]
+internal sealed partial record ReadQuestion(
+    [Field(1, Max = (long)ReadKind.Holders)] ReadKind Kind, [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes + 1)] string Key = "") : IQuestion
+{
+    /// <summary>The size at which a page is complete. Encoding it takes a few milliseconds, for which votes can wait.</summary>
+    public const int PageBytes = 256 * 1024;
+
+    /// <summary>Stands for all text that cannot be sent. It is too long to be a key or the prefix of one.</summary>
+    private static readonly string NoKey = new('?', CoordinationLimits.MaxNameBytes + 1);
+
+    /// <summary>For a further page: the key or the lock with which it begins.</summary>
+    [Field(3, MaxBytes = CoordinationLimits.MaxNameBytes)]
+    public string From { get; init; } = "";
+
+    /// <summary>The version after which the changes begin, or the fencing token with which the holders of the lock <see cref="From"/> begin.</summary>
+    [Field(4)]
+    public long Number { get; init; }
+
+    /// <summary>For changes: the register that the version belongs to, if that is known. Versions of different registers cannot be compared.</summary>
+    [Field(5, IsOptional = true)]
+    public Guid Register { get; init; }
+
+    /// <summary>For changes: whether further pages list the <see cref="ReadKind.Keys"/>.</summary>
+    [Field(6)]
+    public bool WantsKeys { get; init; }
+
+    /// <summary>For a further page: the number under which <see cref="Source"/> keeps the state of the first page.</summary>
+    [Field(7)]
+    public ulong Snapshot { get; init; }
+
+    /// <summary>For a further page: the node that answered the first one. It is not sent.</summary>
+    public NodeId Source { get; init; }
+
+    /// <summary>For a further page: the state of the first one, if this node holds it. It is not sent.</summary>
+    public CoordinationState? State { get; init; }
+
+    /// <summary>Gets text that can be sent, and matches the same keys.</summary>
+    public static string ToSendable(string key) =>
+        Encoding.UTF8.GetByteCount(key) > CoordinationLimits.MaxNameBytes || (!Ascii.IsValid(key) && key.EnumerateRunes().Contains(Rune.ReplacementChar))
+            ? NoKey
+            : key;
+
+    public byte[] Encode() => WireEncoding.Encode(this with { Key = ToSendable(Key) }, Write);
+
+    /// <summary>Answers the question, or its first page, from a state of the given register.</summary>
+    public ReadAnswer Answer(CoordinationState state, Guid register)
+    {
+        var answer = new ReadAnswer(state.Version, state.Clock, register);
+        return Kind switch
+        {
+            ReadKind.Entry => state.Find(Key) is { } entry ? answer with { Entries = [entry] } : answer,
+            ReadKind.Entries or ReadKind.Keys => ListEntries(state, answer),
+            ReadKind.Changes => ListChanges(state, answer)
+                ?? new ReadQuestion(ReadKind.Entries, Key) { Snapshot = Snapshot }.ListEntries(state, answer with { ReplacesChanges = true }),
+            ReadKind.Holder => answer with { Holders = [.. HoldersOf(state, Key).Take(1)] },
+            ReadKind.Holders => ListHolders(state, answer),
+            _ => answer,
+        };
+    }
+
+    private static IEnumerable<LockHolder> HoldersOf(CoordinationState state, string name) =>
+        state.FindLock(name)?.Holders.Select(holder => (holder.Key, holder.Value, Lease: state.FindLease(holder.Value.Lease)!))
+            .Select(holder => new LockHolder(name, holder.Lease.Owner, holder.Lease.Address, holder.Key, holder.Value.IsShared)) ?? [];
+
+    /// <summary>Takes the items of a page. <paramref name="next"/> is the first item of the next page, which never separates items that belong together.</summary>
+    private static ImmutableArray<T> TakePage<T>(IEnumerable<T> items, Func<T, int> sizeOf, out T? next, Func<T, T, bool>? belongTogether = null)
+        where T : class
+    {
+        var (page, bytes) = (ImmutableArray.CreateBuilder<T>(), 0);
+        next = null;
+        foreach (var item in items)
+        {
+            if (bytes >= PageBytes && belongTogether?.Invoke(page[^1], item) != true)
+            {
+                next = item;
+                break;
+            }
+
+            page.Add(item);
+            bytes += sizeOf(item);
+        }
+
+        return page.DrainToImmutable();
+    }
+
+    private ReadAnswer ListEntries(CoordinationState state, ReadAnswer answer)
+    {
+        var entries = state.Store.From(string.CompareOrdinal(From, Key) > 0 ? From : Key).TakeWhile(entry => entry.Key.StartsWith(Key, StringComparison.Ordinal));
+        entries = Kind == ReadKind.Keys ? entries.Select(static entry => new StoredEntry(entry.Key, default, default, entry.Version)) : entries;
+        return answer with { Entries = TakePage(entries, StoreEntries.SizeOf, out var next), Next = next is null ? null : this with { From = next.Key } };
+    }
+
+    /// <summary>Returns null if the changes are not known.</summary>
+    private ReadAnswer? ListChanges(CoordinationState state, ReadAnswer answer)
+    {
+        if (Number == 0 || Number > state.Version || (Register != Guid.Empty && Register != answer.Register)
+            || state.Store.Log.Since(Number, Key, state.Store) is not { } changes)
+        {
+            return null;
+        }
+
+        var page = TakePage(
+            changes, static change => ChangeLog.SizeOf(change) + (change.Entry?.Value.Length ?? 0), out var next, static (a, b) => a.Version == b.Version);
+        return answer with
+        {
+            Changes = page,
+            Next = next is not null ? this with { Number = page[^1].Version } : WantsKeys ? new ReadQuestion(ReadKind.Keys, Key) { Snapshot = Snapshot } : null,
+        };
+    }
+
+    private ReadAnswer ListHolders(CoordinationState state, ReadAnswer answer)
+    {
+        var holders = state.Locks.Locks.Keys.Where(name => name.StartsWith(Key, StringComparison.Ordinal) && string.CompareOrdinal(name, From) >= 0)
+            .SelectMany(name => HoldersOf(state, name)).Where(holder => holder.Name != From || holder.Token >= Number);
+        var page = TakePage(holders, static holder => CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(holder.Name + holder.Address), out var next);
+        return answer with { Holders = page, Next = next is null ? null : this with { From = next.Name, Number = next.Token } };
+    }
+}
+
+/// <summary>What a <see cref="ReadQuestion"/> asks for. The numeric values are part of the wire format.</summary>
+internal enum ReadKind
+{
+    /// <summary>Only the version.</summary>
+    Version = 0,
+
+    /// <summary>The entry with a key.</summary>
+    Entry = 1,
+
+    /// <summary>The entries with a prefix.</summary>
+    Entries = 2,
+
+    /// <summary>The keys and versions of the entries with a prefix.</summary>
+    Keys = 3,
+
+    /// <summary>The changes of the entries with a prefix after a version. If they are not known, the entries themselves.</summary>
+    Changes = 4,
+
+    /// <summary>The first holder of a lock.</summary>
+    Holder = 5,
+
+    /// <summary>The holders of the locks with a prefix.</summary>
+    Holders = 6,
+}

@@ -1,0 +1,79 @@
+namespace Gossip.Coordination;
+
+/// <summary>Finds the changes of the store that a watcher has not seen yet. It keeps the keys and versions of its prefix, to find the differences after a gap.</summary>
+/// <param name="prefix">The prefix of the keys to watch.</param>
+/// <param name="position">The version up to which the watcher has seen all changes; 0 for a new watch.</param>
+internal sealed class StoreReader(string prefix, long position)
+{
+    private long _position = position;
+    private Dictionary<string, long>? _versions;
+    private Guid _register;
+    private bool _hasGap;
+
+    /// <summary>The question whose answer, with all its pages, <see cref="Read"/> takes next.</summary>
+    public ReadQuestion Question => new(ReadKind.Changes, prefix) { Number = _position, Register = _register, WantsKeys = _versions is null };
+
+    /// <summary>Returns the unseen changes, each with the position from which a watch can resume after it.</summary>
+    public IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(ReadAnswer answer)
+    {
+        _hasGap |= answer.ReplacesChanges && _position > 0;
+        StoredChange? previous = null;
+        foreach (var change in answer.ReplacesChanges ? Compare(answer) : answer.Changes)
+        {
+            if (previous is not null)
+            {
+                // The changes of one version form a transaction. The position advances only with the last of them, so a watch that is resumed mid-transaction
+                // sees them all again.
+                _position = previous.Version < change.Version ? previous.Version : _position;
+                yield return (previous, _position, _hasGap);
+                _hasGap = false;
+            }
+
+            previous = change;
+        }
+
+        if (_hasGap && _versions is null)
+        {
+            previous ??= new StoredChange(answer.Version, Key: "", Entry: null); // reports the gap, so the watcher can drop removed entries
+        }
+
+        Remember(answer);
+        if (previous is not null)
+        {
+            yield return (previous, _position, _hasGap);
+            _hasGap = false;
+        }
+    }
+
+    private void Remember(ReadAnswer answer)
+    {
+        (_position, _register) = (answer.Version, answer.Register);
+        if (_versions is null || answer.ReplacesChanges)
+        {
+            _versions = new(StringComparer.Ordinal);
+            foreach (var entry in answer.Entries)
+            {
+                _versions[entry.Key] = entry.Version;
+            }
+
+            return;
+        }
+
+        foreach (var change in answer.Changes)
+        {
+            _versions.Remove(change.Key);
+            if (change.Entry is not null)
+            {
+                _versions.Add(change.Key, change.Version);
+            }
+        }
+    }
+
+    /// <summary>Compares the current entries with those that the watcher knows, and returns the differences as changes of a single version.</summary>
+    private IEnumerable<StoredChange> Compare(ReadAnswer answer) =>
+        (_versions?.Keys.Except(answer.Entries.Select(static entry => entry.Key), StringComparer.Ordinal) ?? []).Order(StringComparer.Ordinal)
+            .Select(key => new StoredChange(answer.Version, key, Entry: null))
+            .Concat(
+                answer.Entries.Where(entry => _versions?.GetValueOrDefault(entry.Key) != entry.Version)
+                    .Select(entry => new StoredChange(answer.Version, entry.Key, entry)));
+}

@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+
+namespace Gossip.Coordination;
+
+/// <summary>Runs the reads of one node. A first page needs a majority of the voters, and a further page only the node that answered the first.</summary>
+internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeSpan timeout) : ICoordinationReader
+{
+    /// <summary>The time after which the request for a page is first repeated. It doubles each time.</summary>
+    private static readonly TimeSpan RepeatDelay = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<(NodeId Source, ulong Tag), TaskCompletionSource<ReadOnlyMemory<byte>>> _pages = [];
+    private ulong _lastTag;
+
+    public async ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken)
+    {
+        if (question.State is { } state)
+        {
+            return Answer(question, state, question.Register);
+        }
+
+        if (!question.Source.IsNone)
+        {
+            return Decode(await FetchPageAsync(question, cancellationToken).ConfigureAwait(false), question.Source)
+                ?? throw new CoordinationUnavailableException(
+                    $"The list was not read to its end, because node {question.Source.DisplayName} has stopped, or has dropped its snapshot. A voter keeps a "
+                    + $"snapshot for {ReadAnswerer.Retention.TotalSeconds:0} s after each page. Read the list again.", mayHaveHappened: false);
+        }
+
+        var result = await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false);
+        return result.Value is { } value ? Answer(question, (CoordinationState)value.State, value.Lineage.Incarnation)
+            : Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
+                $"Node {result.Source.DisplayName} does not support this kind of read. Update all nodes to the library version that this node runs.",
+                mayHaveHappened: false);
+    }
+
+    public void OnReply(NodeId from, InquiryReply reply) => _pages.GetValueOrDefault((from, reply.Tag))?.TrySetResult(reply.Body);
+
+    private static ReadAnswer Answer(ReadQuestion question, CoordinationState state, Guid incarnation)
+    {
+        var answer = question.Answer(state, incarnation);
+        return answer.Next is { } next ? answer with { Next = next with { State = state, Register = incarnation } } : answer;
+    }
+
+    private static ReadAnswer? Decode(ReadOnlyMemory<byte> bytes, NodeId source) => bytes.IsEmpty || !ReadAnswer.TryRead(bytes.Span, out var answer) ? null
+        : answer.Next is { } next ? answer with { Next = next with { Source = source } }
+        : answer;
+
+    /// <summary>Returns an empty buffer if the source is gone, or does not answer in time.</summary>
+    private async Task<ReadOnlyMemory<byte>> FetchPageAsync(ReadQuestion question, CancellationToken cancellationToken)
+    {
+        var inquiry = new Inquiry(new CoordinationInquiry(question, []).Encode()) { Tag = Interlocked.Increment(ref _lastTag) };
+        var reply = _pages[(question.Source, inquiry.Tag)] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var (page, startedAt) = (register.Pump.WaitAsync(reply.Task, cancellationToken), node.TimeProvider.GetTicks());
+        try
+        {
+            for (var delay = RepeatDelay; !page.IsCompleted; delay *= 2)
+            {
+                var remaining = timeout - node.TimeProvider.Since(startedAt);
+                if (remaining <= TimeSpan.Zero || node.View.Find(question.Source) is not { IsPresent: true })
+                {
+                    break;
+                }
+
+                register.Router.SendInquiry(question.Source, inquiry);
+                await ((Task)page).WaitAsync(delay < remaining ? delay : remaining, node.TimeProvider, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        finally
+        {
+            _pages.TryRemove((question.Source, inquiry.Tag), out _);
+            reply.TrySetResult(default);
+        }
+
+        return await page.ConfigureAwait(false);
+    }
+}

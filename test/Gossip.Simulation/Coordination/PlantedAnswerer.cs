@@ -1,0 +1,24 @@
+using Gossip.Agreement;
+using Gossip.Coordination;
+
+namespace Gossip.Simulation.Coordination;
+
+/// <summary>Answers the reads of other nodes from the state that a plant chooses.</summary>
+internal sealed class PlantedAnswerer(CoordinationPlant plant) : IAnswerer
+{
+    private readonly ReadAnswerer _inner = new();
+    private RegisterValue? _previous;
+
+    public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question)
+    {
+        (var source, _previous) = (plant.AnswersFrom(value, _previous ?? value), value);
+        return _inner.Answer(now, source.WithState(plant.StateOf(source.State)!), question);
+    }
+}
+
+/// <summary>A voter reports the position of its value, but answers from the value before it.</summary>
+internal sealed class StaleAnswer : CoordinationPlant
+{
+    public override RegisterValue AnswersFrom(RegisterValue reported, RegisterValue previous) =>
+        previous.Position.Revision + 1 == reported.Position.Revision ? previous : reported;
+}

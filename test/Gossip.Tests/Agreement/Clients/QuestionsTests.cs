@@ -1,0 +1,178 @@
+using System.Text;
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Xunit;
+
+namespace Gossip.Tests.Agreement;
+
+/// <summary>Reads with questions, from real acceptors. The answer to a question is its text and the whole state.</summary>
+public sealed class QuestionsTests
+{
+    private static readonly long Deadline = TimeSpan.FromSeconds(30).Ticks;
+
+    private readonly AgreementCluster _cluster = new(acceptors: 4, seats: 3);
+    private readonly ClientOutbox _outbox = new();
+    private readonly Proposer _writer;
+    private RegisterClient _client;
+    private ulong _written;
+
+    public QuestionsTests() => (_client, _writer) = (CreateClient(acceptor: 3), _cluster.Proposer(10));
+
+    [Fact]
+    public void Reads_share_one_round_trip_and_leave_no_value()
+    {
+        Write("a");
+        Read(1);
+        Read(2);
+        Read(3);
+
+        Hear(Take());
+        Assert.Equal(["1 a"], Results());
+        var second = Take();
+        Assert.Equal([2], second.Select(static query => query.Questions?.Items.Length).OfType<int>());
+        Hear(second);
+
+        Assert.Equal(["2 a", "3 a"], Results());
+        Assert.Equal((null, _cluster[0].Value!.State.Height), (_client.Known, _client.KnownHeight));
+    }
+
+    [Fact]
+    public void Answers_do_not_count_unless_a_majority_reports_their_position()
+    {
+        Write("a");
+        Read(1);
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var queries = Take();
+            Hear(queries.Where(static query => query.Questions is not null));
+            Write("b");
+            Hear(queries.Where(static query => query.Questions is null));
+            Assert.Empty(Results());
+        }
+
+        var handler = new ProposalHandler(_writer, AgreementCluster.Timing, new Echo());
+        _cluster.Settled.Clear();
+        handler.Submit(_cluster.Now, Assert.Single(_outbox.Proposals).Proposal);
+        _cluster.Run();
+        var answer = handler.CreateAnswer(Assert.Single(_cluster.Settled));
+        _client.OnAnswer(0, _cluster.Ids[0].Node, answer);
+
+        Assert.Null(answer.Delta);
+        Assert.Equal(["1 a b b"], Results());
+    }
+
+    [Fact]
+    public void Questions_without_an_answer_go_with_the_next_query()
+    {
+        Write("a");
+        Read(1);
+        Read(2, deadline: 1);
+        Read(3);
+        Read(4);
+        Hear(Take());
+        _client.OnTick(1);
+        _outbox.Results.Clear();
+
+        Hear(Take(), answers: 2);
+        Assert.Equal(["3 a"], Results());
+        Hear(Take());
+        Assert.Equal(["4 a"], Results());
+    }
+
+    [Fact]
+    public void Older_voters_send_the_value_and_then_deltas_until_it_is_dropped()
+    {
+        Write("a");
+        Read(1);
+        Take().ForEach(query => _client.OnReply(0, Reply(query)));
+        _client.TrimKnown(isStandby: false);
+        Write("b");
+        Read(2);
+        var replies = Take().ConvertAll(Reply);
+        replies.ForEach(reply => _client.OnReply(0, reply));
+
+        Assert.Equal(["a", "a b"], _outbox.Results.Select(static result => AgreementCluster.Text(result.Value)));
+        Assert.All(replies, static reply => Assert.Null(reply.Delta?.Full));
+        _client.OnTick(_client.NextDeadline);
+        _client.TrimKnown(isStandby: false);
+        Assert.Null(_client.Known);
+    }
+
+    [Fact]
+    public void Voter_reads_the_very_value_of_its_acceptor_and_keeps_no_other()
+    {
+        _client = CreateClient(acceptor: 0);
+        Write("a");
+        Read(1);
+        var queries = Take();
+        Hear(queries);
+
+        Assert.All(queries, static query => Assert.Null(query.Questions));
+        Assert.Same(_cluster[0].Value, Assert.Single(_outbox.Results).Value);
+        Assert.Null(_client.Known);
+    }
+
+    [Fact]
+    public void Standby_knows_the_very_value_that_its_acceptor_copied()
+    {
+        Write("a");
+        Assert.NotNull(_cluster[3].Copy(_client.Register, _cluster[0].AcceptedBallot, ValueDelta.Of(_cluster[0].Value!)));
+
+        _client.TrimKnown(isStandby: true);
+        Assert.Same(_cluster[3].Value, _client.Known);
+        _client.TrimKnown(isStandby: false);
+        Assert.Null(_client.Known);
+    }
+
+    private RegisterClient CreateClient(int acceptor)
+    {
+        var client = new RegisterClient(new NodeInstance(_cluster.Ids[acceptor].Node, 1), new ClientTiming(), new SeededRandom(5), _outbox, _cluster[acceptor]);
+        client.Follow(0, _cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration);
+        return client;
+    }
+
+    private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, AgreementCluster.Change(10, ++_written, text)).Verdict);
+
+    private void Read(long ticket, long? deadline = null) => _client.Read(0, ticket, deadline ?? Deadline, new Text($"{ticket}"));
+
+    private List<Query> Take()
+    {
+        List<Query> queries = [.. _outbox.Requests.Cast<Query>()];
+        _outbox.Requests.Clear();
+        return queries;
+    }
+
+    private Report Reply(Query query)
+    {
+        _cluster[_cluster.Ids.IndexOf(query.To)].Handle(query, out var reply);
+        return (Report)reply;
+    }
+
+    private void Hear(IEnumerable<Query> queries, int answers = Questions.MaxCount)
+    {
+        foreach (var query in queries)
+        {
+            var findings = query.Questions?.Answer(0, new Echo(), _cluster[_cluster.Ids.IndexOf(query.To)].Value!);
+            _client.OnReply(0, findings is null ? Reply(query) : Reply(query) with { Delta = null, Findings = findings with { Answers = [.. findings.Answers.Take(answers)] } });
+            _client.TrimKnown(isStandby: false);
+        }
+    }
+
+    private List<string> Results()
+    {
+        var results = _outbox.Results.ConvertAll(static result => Encoding.UTF8.GetString(result.Result.Span));
+        _outbox.Results.Clear();
+        return results;
+    }
+
+    private sealed record Text(string Value) : IQuestion
+    {
+        public byte[] Encode() => Encoding.UTF8.GetBytes(Value);
+    }
+
+    private sealed class Echo : IAnswerer
+    {
+        public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question) =>
+            [.. question, .. Encoding.UTF8.GetBytes($" {AgreementCluster.Text(value)}")];
+    }
+}

@@ -1,0 +1,253 @@
+using Gossip.Agreement;
+using Gossip.Coordination;
+using Gossip.Primitives;
+using Gossip.Tests.Agreement;
+using Gossip.Tests.Hostile;
+using Xunit;
+
+namespace Gossip.Tests.Coordination;
+
+/// <summary>The answers that a voter sends, and what it keeps for them.</summary>
+public sealed class ReadQuestionTests
+{
+    private static readonly byte[] Large = new byte[CoordinationLimits.SmallValueBytes];
+
+    private readonly ReadAnswerer _answerer = new();
+    private CoordinationState _state = CoordinationState.Empty;
+
+    public ReadQuestionTests() => Set("first");
+
+    [Fact]
+    public void Holders_come_in_pages_that_may_split_a_lock()
+    {
+        var lease = Apply(new OpenLease(AgreementCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
+        string[] names = ["a", new('l', CoordinationLimits.MaxNameBytes), "l~", "z"];
+        var tokens = Enumerable.Range(0, 600).Select(i => Apply(new RequestLock(lease, i + 1, names[i < 4 ? i : 1], new LockTerms(1, true), Waits: false)).Number).ToList();
+
+        var pages = Pages(new ReadQuestion(ReadKind.Holders, "l"));
+
+        Assert.Equal(2, pages.Count);
+        Assert.Equal([tokens[1], .. tokens[4..], tokens[2]], ReadAnswer.Join(pages).Holders.Select(static holder => holder.Token));
+        Assert.Equal(new LockHolder("z", AgreementCluster.Life(1), "here", tokens[3], true), Assert.Single(Ask(new ReadQuestion(ReadKind.Holder, "z")).Holders));
+    }
+
+    [Fact]
+    public void Changes_come_in_pages_of_whole_transactions_and_are_followed_by_the_keys()
+    {
+        Set("p/old", Large);
+        var start = _state.Version;
+        for (var i = 0; i < 3; i++)
+        {
+            Apply(new WriteStore([], [.. Enumerable.Range(0, 3).Select(key => new SetEntry($"p/{key}", PayloadKind.Bytes, Large))]));
+        }
+
+        var pages = Pages(new ReadQuestion(ReadKind.Changes, "p/") { Number = start, WantsKeys = true });
+
+        Assert.Equal([(6, 0), (3, 0), (0, 4)], pages.Select(static page => (page.Changes.Length, page.Entries.Length)));
+        Assert.All(pages[2].Entries, entry => Assert.Equal((0, _state.Find(entry.Key)!.Version), (entry.Value.Length, entry.Version)));
+    }
+
+    [Fact]
+    public void Text_that_cannot_be_a_key_matches_nothing()
+    {
+        Set(new string('?', CoordinationLimits.MaxNameBytes));
+        Set("\uFFFD");
+
+        Assert.Empty(Ask(new ReadQuestion(ReadKind.Entries, new string('?', 100_000))).Entries);
+        Assert.Empty(Ask(new ReadQuestion(ReadKind.Entry, "\uD800")).Entries);
+    }
+
+    [Fact]
+    public void Snapshots_are_bounded_in_number_time_and_replaced_bytes()
+    {
+        var oldest = Pin();
+        for (var i = 0; i < ReadAnswerer.MaxSnapshots; i++)
+        {
+            Set("other");
+            Ask(new ReadQuestion(ReadKind.Entries), now: 1);
+        }
+
+        Assert.Equal(ReadAnswerer.MaxSnapshots, _answerer.SnapshotCount);
+        Assert.Empty(_answerer.AnswerPage(1, oldest));
+        _answerer.Expire(ReadAnswerer.Retention.Ticks, _state);
+        Assert.Equal(ReadAnswerer.MaxSnapshots, _answerer.SnapshotCount);
+        _answerer.Expire(ReadAnswerer.Retention.Ticks + 1, _state);
+        Assert.Equal(0, _answerer.SnapshotCount);
+
+        var overtaken = Pin();
+        for (var i = 0; i < ReadAnswerer.MaxTurnover / Large.Length; i++)
+        {
+            Set("0", Large);
+        }
+
+        Assert.NotEmpty(_answerer.AnswerPage(0, overtaken));
+        _answerer.Expire(0, _state);
+        Assert.Empty(_answerer.AnswerPage(0, overtaken));
+    }
+
+    [Fact]
+    public void Many_questions_get_a_bounded_answer()
+    {
+        Pin();
+        var questions = new Questions([.. Enumerable.Repeat(new EncodedItem(new ReadQuestion(ReadKind.Entry, "0").Encode()), Questions.MaxCount)]);
+
+        Assert.Equal(4, questions.Answer(0, _answerer, Value()).Answers.Length);
+    }
+
+    [Fact]
+    public void Filter_selects_the_nodes_that_a_change_concerns_and_those_that_it_does_not_know()
+    {
+        var filter = new WatchFilter();
+        var nodes = Enumerable.Range(1, 4).Select(static node => AgreementCluster.Life(node)).ToList();
+        var lease = Apply(new OpenLease(nodes[0], CoordinationLimits.DefaultLeaseTime, "")).Number;
+        Assert.False(filter.Set(0, nodes[0], [new("b/", IsLock: false)]));
+        Assert.True(filter.Set(0, nodes[0], [new("b/", IsLock: false), new("c", IsLock: false)]));
+        filter.Set(0, nodes[1], [new("b/", IsLock: true)]);
+        filter.Set(0, nodes[2], [new("", IsLock: false)]);
+
+        Assert.Equal([0, 2, 3], Concerned(() => Set("b/1")));
+        Assert.Equal([0, 2, 3], Concerned(() => Set("c")));
+        Assert.Equal([2, 3], Concerned(() => Set("b")));
+        Assert.Equal([2, 3], Concerned(() => Enumerable.Range(0, 2 * ChangeLog.MaxCount).ToList().ForEach(_ => Set("a"))));
+        Assert.Equal([1, 3], Concerned(() => Apply(new RequestLock(lease, 1, "b/", LockTerms.Exclusive, Waits: true))));
+        Assert.Equal([3], Concerned(() => Apply(new RequestLock(lease, 2, "b/", LockTerms.Exclusive, Waits: true))));
+        Assert.Equal(nodes, filter.Select(TimeSpan.FromMinutes(1).Ticks, nodes, _state, _state));
+        for (var i = 0; i <= WatchFilter.MaxNodes; i++)
+        {
+            filter.Set(0, AgreementCluster.Life(9, (ulong)i), [new("", IsLock: false)]);
+        }
+
+        Assert.Equal(WatchFilter.MaxNodes, filter.Count);
+
+        List<int> Concerned(Action change)
+        {
+            var before = _state;
+            change();
+            return [.. filter.Select(0, nodes, before, _state).Select(node => nodes.IndexOf(node))];
+        }
+    }
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public void Parsers_read_or_refuse_any_bytes()
+    {
+        var lease = Apply(new OpenLease(AgreementCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
+        Apply(new RequestLock(lease, 1, "first", LockTerms.Exclusive, Waits: false));
+        Set("first");
+        var (value, format) = (Value(), new AgreementFormat(new ValueFormat(new CoordinationFormat(CoordinationLimits.DefaultLeaseTime))));
+        var questions = Enum.GetValues<ReadKind>().Select(static kind => new ReadQuestion(kind, "first") { From = "f", Number = 1, WantsKeys = true, Snapshot = 7 }).ToList();
+        var asked = new Questions([.. questions.Select(static question => new EncodedItem(question.Encode()))]);
+        var findings = asked.Answer(0, _answerer, value);
+        const int Bound = 32 * 1024, Factor = 256;
+
+        Fuzz.Run("question", [.. asked.Items.Select(static item => item.Body.ToArray())], Bound, Factor, input => _answerer.Answer(0, value, input));
+        Fuzz.Run("answer", [.. findings.Answers.Select(static item => item.Body.ToArray())], Bound, Factor, static input =>
+            _ = ReadAnswer.TryRead(input, out var answer) ? new StoreReader("", position: 1).Read(answer).Count() : 0);
+        Fuzz.Run("inquiry", [new CoordinationInquiry(questions[2], [new("a", true), new("b", false)]).Encode()], Bound, Factor, input =>
+            _ = CoordinationInquiry.TryRead(input, out var inquiry) && inquiry.Page is { } page ? _answerer.AnswerPage(0, page) : null);
+        Fuzz.Run("query", [AgreementFormat.Encode(new Query(default, true, asked)), AgreementFormat.Encode(new Inquiry(new byte[9]))], Bound, Factor, input =>
+            format.TryRead(input, out AcceptorRequest _));
+        Fuzz.Run("findings", [AgreementFormat.Encode(new Report(default, default, null) { Findings = findings })], Bound, Factor, input =>
+            format.TryRead(input, out AcceptorReply _));
+    }
+
+    [Fact]
+    public void Watch_resumes_1024_changes_back_with_values_of_4000_bytes()
+    {
+        var start = _state.Version;
+        for (var i = 0; i < ChangeLog.MaxCount; i++)
+        {
+            Set("k", new byte[4000]);
+        }
+
+        Assert.Equal(ChangeLog.MaxCount, ReadAnswer.Join(Pages(new ReadQuestion(ReadKind.Changes) { Number = start })).Changes.Length);
+        Assert.True(CoordinationFormat.TryReadState(_state.Save().Span, out var saved));
+        Assert.InRange(saved!.Store.Log.Bytes, ChangeLog.MaxEncodedBytes - 4100, ChangeLog.MaxEncodedBytes);
+        Set("k");
+        Assert.True(Ask(new ReadQuestion(ReadKind.Changes) { Number = start }).ReplacesChanges);
+        Enumerable.Range(0, 100).ToList().ForEach(_ => Set("k", Large));
+        Assert.InRange(_state.Store.Log.Bytes, ChangeLog.MaxBytes - (2 * Large.Length), ChangeLog.MaxBytes);
+    }
+
+    [Fact]
+    public void Quiet_prefix_has_no_gap_however_busy_other_keys_are()
+    {
+        var random = new SeededRandom(1);
+        Set("app/config/a");
+        var question = new ReadQuestion(ReadKind.Changes, "app/config/") { Number = _state.Version };
+        Set("app/config/b");
+        for (var i = 0; i < 5 * ChangeLog.MaxCount; i++)
+        {
+            Set(i % 2 == 0 ? $"app/cache/{random.NextGuid()}" : $"app/counter/{i}");
+        }
+
+        Set("app/config/a");
+
+        Assert.Null(_state.ChangesSince(question.Number));
+        Assert.Equal(["app/config/b", "app/config/a"], Ask(question).Changes.Select(static change => change.Key));
+        Apply(new WriteStore([], [new DeleteEntry("app/config/b")]));
+        Assert.True(Ask(question).ReplacesChanges); // the value of its first change is gone
+    }
+
+    [Fact]
+    public void Changes_of_a_prefix_are_complete_or_reported_as_a_gap()
+    {
+        var (random, replayed) = (new SeededRandom(2), 0);
+        List<StoredChange> all = [.. _state.Store.Log.All];
+        for (var i = 0; i < 6000; i++)
+        {
+            var (before, key) = (_state, $"{random.Next(1 + random.Next(3000)):D4}");
+            Set($"{random.Next(3000):D4}"); // a value that is never chosen
+            _state = before;
+            Apply(new WriteStore([], [random.Next(4) == 0 ? new DeleteEntry(key) : new SetEntry(key, PayloadKind.Text, default)]));
+            all.AddRange(_state.ChangesSince(before.Version)!);
+            var (since, prefix) = (1 + random.Next((int)_state.Version), $"{random.Next(3000):D4}"[..(3 + random.Next(2))]);
+            if (i % 5 == 0 && _state.Store.Log.Since(since, prefix, _state.Store) is { } changes)
+            {
+                Assert.Equal(all.Where(change => change.Version > since && change.Key.StartsWith(prefix, StringComparison.Ordinal)), changes);
+                replayed += since < _state.Store.Log.StartVersion ? 1 : 0;
+            }
+        }
+
+        Assert.True(replayed > 20, $"only {replayed} answers reached behind the log");
+    }
+
+    private CoordinationResult Apply(CoordinationChange change)
+    {
+        _state = _state.Apply(change, out var result);
+        return result;
+    }
+
+    private void Set(string key, byte[]? value = null) => Apply(new WriteStore([], [new SetEntry(key, PayloadKind.Bytes, value)]));
+
+    /// <summary>Writes more than a page, and returns the question for the second one.</summary>
+    private ReadQuestion Pin()
+    {
+        Enumerable.Range(0, 5).ToList().ForEach(key => Set($"{key}", Large));
+        return Ask(new ReadQuestion(ReadKind.Entries)).Next!;
+    }
+
+    private RegisterValue Value() => new()
+    {
+        Lineage = new Lineage(AgreementCluster.Incarnation, Guid.Empty, 0),
+        Configuration = Configuration.Of(1, [AgreementCluster.Id(1)]),
+        Position = new Position(_state.Version, (ulong)_state.Version),
+        Sessions = Sessions.None,
+        State = _state,
+    };
+
+    private ReadAnswer Ask(ReadQuestion question, long now = 0) => Decode(_answerer.Answer(now, Value(), question.Encode()));
+
+    private List<ReadAnswer> Pages(ReadQuestion question)
+    {
+        List<ReadAnswer> pages = [Ask(question)];
+        while (pages[^1].Next is { } next)
+        {
+            pages.Add(Decode(_answerer.AnswerPage(0, next)));
+        }
+
+        return pages;
+    }
+
+    private static ReadAnswer Decode(byte[] bytes) => bytes.Length > 0 && ReadAnswer.TryRead(bytes, out var answer) ? answer : throw new InvalidDataException();
+}
