@@ -17,7 +17,7 @@ public static class GossipStoreSiloBuilderExtensions
 {
     /// <summary>
     /// Stores reminders in the silos. Set <see cref="TableOptions.DataDirectory"/>, so that reminders survive a shutdown of all silos. There is room
-    /// for about 15 000 reminders.
+    /// for 250 000 reminders.
     /// </summary>
     /// <param name="builder">The silo builder.</param>
     /// <param name="configure">Sets options. Default: none.</param>
@@ -35,7 +35,7 @@ public static class GossipStoreSiloBuilderExtensions
 
     /// <summary>
     /// Adds a grain storage provider that keeps small, rarely written state in the silos. It is intended for <c>PubSubStore</c>, which holds stream
-    /// subscriptions. Each state is limited to 64 KiB, and the whole store to less than 3 MiB, so keep the state of other grains in a database.
+    /// subscriptions. Each state is limited to 1 MiB, and the whole store to 64 MiB, so keep the state of other grains in a database.
     /// </summary>
     /// <param name="builder">The silo builder.</param>
     /// <param name="name">The name of the storage, such as <c>PubSubStore</c>.</param>

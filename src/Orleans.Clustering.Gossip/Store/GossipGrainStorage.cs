@@ -46,7 +46,8 @@ internal sealed class GossipGrainStorage(
         ArgumentNullException.ThrowIfNull(grainState);
         try
         {
-            var value = MessagePayload.FromBytes(_format.Write(grainId, grainState.State, _format.CanCompact<T>() && store.IsLarge));
+            var mayCompact = _format.CanCompact<T>() && await store.IsLargeAsync().ConfigureAwait(false);
+            var value = MessagePayload.FromBytes(_format.Write(grainId, grainState.State, mayCompact));
             var condition = new SetOptions { IfAbsent = IsNew(grainState), IfVersion = VersionOf(grainState) };
             var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition).ConfigureAwait(false)
                 ?? throw EtagMismatchError(stateName, grainId, grainState);

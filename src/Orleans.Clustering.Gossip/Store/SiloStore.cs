@@ -18,11 +18,25 @@ internal sealed class SiloStore(IServiceProvider services)
             "Gossip reminders, grain storage and leases are kept by the silos of a gossip cluster: "
             + "call UseGossipClustering() on the silo, or set Orleans:Clustering:ProviderType to Gossip.");
 
+    private volatile bool _isLarge;
+
     public GossipStore Entries => _silo.Node.Store;
 
-    public bool IsLarge { get; }
-
     public SiloAddress? Silo => _silo.Silo;
+
+    /// <summary>
+    /// Whether the store has outgrown the limits of earlier releases, so that their silos cannot read it. That is for good. A silo that does not vote learns
+    /// of it a few seconds late.
+    /// </summary>
+    public async ValueTask<bool> IsLargeAsync()
+    {
+        if (!_isLarge && await _silo.Node.GetCoordinationStatusAsync().ConfigureAwait(false) is { StoreUsage.IsLarge: true })
+        {
+            _isLarge = true;
+        }
+
+        return _isLarge;
+    }
 
     /// <summary>
     /// Waits until the store can be read. A read needs a majority of the voters (the members that hold the store), and the first silos of a cluster

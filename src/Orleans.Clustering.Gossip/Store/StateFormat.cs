@@ -14,6 +14,9 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
     private readonly IGrainStorageSerializer _json = ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
     private readonly IGrainStorageSerializer _binary = ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services);
 
+    /// <summary>Whether the store holds compact state. A backup can bring it into a small store, and as JSON it might exceed the limit for a value.</summary>
+    private volatile bool _hasReadCompact;
+
     /// <summary>The byte after the mark.</summary>
     private enum Form : byte
     {
@@ -34,11 +37,11 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
     /// <summary>Encodes a state.</summary>
     /// <param name="grain">The grain that owns the state.</param>
     /// <param name="state">The state.</param>
-    /// <param name="isStoreLarge">Whether the store is one that earlier releases cannot read in any case.</param>
-    public ReadOnlyMemory<byte> Write<T>(GrainId grain, T state, bool isStoreLarge)
+    /// <param name="mayCompact">Whether the silos of earlier releases cannot read the store in any case.</param>
+    public ReadOnlyMemory<byte> Write<T>(GrainId grain, T state, bool mayCompact)
     {
         var isDefault = ReferenceEquals(chosen, _default);
-        return CanCompact<T>() && (isStoreLarge || (!isDefault && chosen is OrleansGrainStorageSerializer))
+        return CanCompact<T>() && (mayCompact || _hasReadCompact || (!isDefault && chosen is OrleansGrainStorageSerializer))
             ? Marked(Form.Subscriptions, SubscriptionPacker.Pack(grain, _binary.Serialize(state)))
             : isDefault ? chosen.Serialize(state).ToMemory() : Marked(Form.Chosen, chosen.Serialize(state));
     }
@@ -53,7 +56,13 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
         }
 
         var body = value[(Mark.Length + 1)..];
-        return (Form)value.Span[Mark.Length] switch
+        var form = (Form)value.Span[Mark.Length];
+        if (form == Form.Subscriptions)
+        {
+            _hasReadCompact = true;
+        }
+
+        return form switch
         {
             Form.Subscriptions => _binary.Deserialize<T>(SubscriptionPacker.Unpack(grain, body.Span)),
             Form.Chosen when !ReferenceEquals(chosen, _default) => chosen.Deserialize<T>(body),

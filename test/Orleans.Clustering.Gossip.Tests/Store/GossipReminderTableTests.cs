@@ -83,7 +83,6 @@ public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper
         Assert.Equal(10, etags.Distinct(StringComparer.Ordinal).Count());
     }
 
-    /// <summary>Ten thousand reminders are what the package promises.</summary>
     [Fact]
     [Long(IsSampled = true)]
     public async Task Range_of_hashes_has_exactly_its_reminders_among_ten_thousand()

@@ -24,14 +24,14 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     {
         var stream = Stream(subscribers: 3);
 
-        Assert.Equal(Json.Serialize(Book).ToArray(), Format(Json).Write(Grain, Book, isStoreLarge: false).ToArray());
-        var read = JsonElement.Parse(stream.Write(Format(Json), isStoreLarge: false).Span);
+        Assert.Equal(Json.Serialize(Book).ToArray(), Format(Json).Write(Grain, Book, mayCompact: false).ToArray());
+        var read = JsonElement.Parse(stream.Write(Format(Json), mayCompact: false).Span);
         Assert.Equal(3, read.GetProperty("Consumers").GetProperty("$values").GetArrayLength());
     }
 
     [Fact]
     public void Other_state_than_subscriptions_stays_as_it_is_in_a_large_store() =>
-        Assert.Equal(Json.Serialize(Book).ToArray(), Format(Json).Write(Grain, Book, isStoreLarge: true).ToArray());
+        Assert.Equal(Json.Serialize(Book).ToArray(), Format(Json).Write(Grain, Book, mayCompact: true).ToArray());
 
     [Theory]
     [InlineData(0, 100)]
@@ -42,7 +42,7 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     {
         var stream = Stream(subscribers);
 
-        var value = stream.Write(Format(Json), isStoreLarge: true);
+        var value = stream.Write(Format(Json), mayCompact: true);
 
         output.WriteLine($"{subscribers} subscribers: {value.Length} bytes");
         Assert.Equal($"{stream}", $"{StreamState.Read(Format(Json), stream.Grain, value)}");
@@ -53,7 +53,16 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     public void Subscriptions_are_compact_at_once_with_the_binary_serializer()
     {
         var stream = Stream(subscribers: 1);
-        Assert.Equal(stream.Write(Format(Json), isStoreLarge: true).ToArray(), stream.Write(Format(Binary), isStoreLarge: false).ToArray());
+        Assert.Equal(stream.Write(Format(Json), mayCompact: true).ToArray(), stream.Write(Format(Binary), mayCompact: false).ToArray());
+    }
+
+    [Fact]
+    public void Subscriptions_that_were_compact_stay_so_in_a_small_store()
+    {
+        var (stream, format) = (Stream(subscribers: 1), Format(Json));
+        var restored = stream.Write(Format(Json), mayCompact: true);
+
+        Assert.Equal(restored.ToArray(), StreamState.Read(format, stream.Grain, restored).Write(format, mayCompact: false).ToArray());
     }
 
     [Fact]
@@ -61,9 +70,9 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     {
         var (stream, format) = (Stream(subscribers: 1), Format(new Scrambler(Json)));
 
-        var value = stream.Write(format, isStoreLarge: true).ToArray();
+        var value = stream.Write(format, mayCompact: true).ToArray();
 
-        Assert.EndsWith(Convert.ToHexString(Scrambler.Flip(stream.Write(Format(Json), isStoreLarge: false))), Convert.ToHexString(value), StringComparison.Ordinal);
+        Assert.EndsWith(Convert.ToHexString(Scrambler.Flip(stream.Write(Format(Json), mayCompact: false))), Convert.ToHexString(value), StringComparison.Ordinal);
         Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, value)}");
     }
 
@@ -74,9 +83,9 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
         foreach (var format in new[] { Format(Binary), Format(new Scrambler(Json)) })
         {
             Assert.Equal(Book.Items, format.Read<Cart>(Grain, Json.Serialize(Book))!.Items);
-            Assert.Equal(Book.Items, format.Read<Cart>(Grain, format.Write(Grain, Book, isStoreLarge: false))!.Items);
-            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Write(Format(Json), isStoreLarge: false))}");
-            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Write(Format(Json), isStoreLarge: true))}");
+            Assert.Equal(Book.Items, format.Read<Cart>(Grain, format.Write(Grain, Book, mayCompact: false))!.Items);
+            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Write(Format(Json), mayCompact: false))}");
+            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Write(Format(Json), mayCompact: true))}");
         }
     }
 
@@ -93,7 +102,7 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     [Fact]
     public void State_of_a_missing_serializer_or_a_newer_version_is_refused()
     {
-        var value = Format(Binary).Write(Grain, Book, isStoreLarge: false).ToArray();
+        var value = Format(Binary).Write(Grain, Book, mayCompact: false).ToArray();
         Assert.Contains("SerializerKey", Assert.Throws<PayloadException>(() => Format(Json).Read<Cart>(Grain, value)).Message, StringComparison.Ordinal);
 
         value[4] = 99;

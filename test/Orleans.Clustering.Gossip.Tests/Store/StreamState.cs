@@ -44,7 +44,7 @@ internal sealed class StreamState
 
     private interface ICalls
     {
-        ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state, bool isStoreLarge);
+        ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state, bool mayCompact);
 
         object Read(StateFormat format, GrainId grain, ReadOnlyMemory<byte> value);
 
@@ -68,7 +68,7 @@ internal sealed class StreamState
 
     public static async Task<StreamState> ReadAsync(GossipGrainStorage storage, GrainId grain) => new(grain, await Calls.ReadAsync(storage, grain));
 
-    public ReadOnlyMemory<byte> Write(StateFormat format, bool isStoreLarge) => Calls.Write(format, Grain, _state, isStoreLarge);
+    public ReadOnlyMemory<byte> Write(StateFormat format, bool mayCompact) => Calls.Write(format, Grain, _state, mayCompact);
 
     public Task WriteAsync(GossipGrainStorage storage) => Calls.WriteAsync(storage, Grain, _state);
 
@@ -79,7 +79,7 @@ internal sealed class StreamState
 
     private sealed class CallsOf<T> : ICalls
     {
-        public ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state, bool isStoreLarge) => format.Write(grain, (T)state, isStoreLarge);
+        public ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state, bool mayCompact) => format.Write(grain, (T)state, mayCompact);
 
         public object Read(StateFormat format, GrainId grain, ReadOnlyMemory<byte> value) => format.Read<T>(grain, value)!;
 
