@@ -66,6 +66,9 @@ internal sealed class AgreementEngine
 
     public RegisterValue? Known => _context.Known;
 
+    /// <inheritdoc cref="KnownValue.Height"/>
+    public long KnownHeight => _context.Client.KnownHeight;
+
     public bool IsLeading => _context.IsLeading;
 
     public bool IsVoter => _context.IsVoter;

@@ -27,6 +27,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private volatile Configuration? _voters;
     private volatile TableStatus? _lastStatus;
     private ClusterView? _readView;
+    private long _answeredHeight;
     private Counter _elections;
     private bool _wasLeading;
     private bool _isLarge;
@@ -66,6 +67,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     /// <summary><see cref="Known"/>, or on a voter whose client keeps no value, that of the acceptor. The latter may not be chosen yet.</summary>
     public RegisterValue? Held => _held ?? _known;
+
+    /// <summary>The height of <see cref="Held"/>, or on a node that holds no value, the greatest one that an answer has named.</summary>
+    public long Height => Held?.State.Height ?? Volatile.Read(ref _answeredHeight);
 
     /// <summary>The current voters. Null until the node knows the register.</summary>
     public Configuration? Voters => _voters;
@@ -240,6 +244,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
         // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
         (_known, _voters) = (_engine.Known, _engine.Configuration);
+        Volatile.Write(ref _answeredHeight, _engine.KnownHeight);
         _held = Setup.Answerer is not null && _engine.Acceptor.IsVoter ? _engine.Acceptor.Value : null;
         Calls.Complete(outbox);
         Succession.Complete(outbox, _engine.Lineage);

@@ -33,8 +33,8 @@ internal sealed class RegisterMetrics
         meter.Counter("gossip.table.elections", "{change}", "Times that this node became the coordinator.", Each(static host => host.Elections));
         meter.Counter("gossip.table.commits", "{commit}",
             "Latest version number of the table or lock store that this node knows. It rises as changes are committed.",
-            Each(static host => host.Held?.State.Height ?? 0));
-        meter.Gauge("gossip.table.size", "By", "Size of the data in the table or lock store. The table's limit is 3 MiB.",
+            Each(static host => host.Height));
+        meter.Gauge("gossip.table.size", "By", "Size of the data in the table or lock store. The table's limit is 3 MiB. Only voters hold the lock store.",
             Each(static host => host.Held is { } known ? host.Role.SizeOf(known.State) : 0));
     }
 

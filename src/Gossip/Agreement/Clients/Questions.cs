@@ -21,7 +21,8 @@ internal interface IAnswerer
 [WireMessage]
 internal sealed partial record Questions([Field(1, MaxCount = Questions.MaxCount)] ImmutableArray<EncodedItem> Items)
 {
-    public const int MaxCount = 1024;
+    /// <summary>The greatest number of questions. Answering them takes some milliseconds at most, for which votes can wait.</summary>
+    public const int MaxCount = 256;
 
     /// <summary>The greatest size of a question, which has room for two keys.</summary>
     public const int MaxQuestionBytes = 1536;

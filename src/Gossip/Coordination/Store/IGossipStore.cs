@@ -37,8 +37,8 @@ public interface IGossipStore
 
     /// <summary>Reads the same snapshot as <see cref="ListAsync"/>, page by page, so that a large prefix need not fit in memory at once.</summary>
     /// <remarks>
-    /// A voter keeps the snapshot for a minute after each page of about 256 KiB. If the enumeration pauses for longer, or that voter stops, it throws
-    /// <see cref="CoordinationUnavailableException"/>.
+    /// A voter keeps the snapshot for a minute after each page of about 256 KiB. If the enumeration pauses for longer, that voter stops, or 64 MiB of the
+    /// store are overwritten meanwhile, it throws <see cref="CoordinationUnavailableException"/>.
     /// </remarks>
     /// <inheritdoc cref="ListAsync"/>
     IAsyncEnumerable<StoreEntry> EnumerateAsync(string prefix = "", CancellationToken cancellationToken = default);
@@ -110,13 +110,13 @@ public interface IGossipStore
 
     /// <summary>Returns the current entries, and then every change. If the node has not started yet, the enumeration waits until it has.</summary>
     /// <remarks>
-    /// The store keeps at most its latest 1024 changes, and fewer if they are large or the store is nearly full. A reader that falls further behind gets only
+    /// The store keeps its latest 1024 changes, up to 4 MiB of keys and overwritten values. A reader that has missed an older change of its prefix gets only
     /// the current state of each changed entry, and <see cref="StoreChange.HasGap"/> is set on the first of these changes. The watch stays open while no
     /// majority of the voters is available, and ends when the node stops.
     /// </remarks>
     /// <param name="prefix">The key prefix, such as <c>config/</c>. Default: empty, for all entries.</param>
     /// <param name="after">
-    /// The <see cref="StoreChange.Position"/> from which to resume an earlier watch. If the store has dropped some of the changes since then, the watch cannot
+    /// The <see cref="StoreChange.Position"/> from which to resume an earlier watch. If the store has dropped changes of the prefix since then, the watch cannot
     /// replay them. It then returns all current entries, and sets <see cref="StoreChange.HasGap"/> on the first. Default: 0, to begin with the current entries.
     /// </param>
     /// <param name="cancellationToken">Ends the enumeration.</param>

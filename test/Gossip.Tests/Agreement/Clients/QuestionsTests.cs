@@ -124,6 +124,19 @@ public sealed class QuestionsTests
         Assert.Null(_client.Known);
     }
 
+    [Fact]
+    public void Node_without_a_value_reports_the_height_of_its_writes_to_a_successor()
+    {
+        var node = new LonelyEngine(3, hasSeat: false);
+        node.Hears(LonelyEngine.Here(0, tells: LonelyEngine.Seats));
+        node.Engine.Change(node.Now, ticket: 1, new byte[1], node.Now + Deadline);
+        var (to, proposal) = Assert.Single(node.Outbox.Proposals);
+
+        node.Engine.OnAnswer(node.Now, to, new ProposalAnswer(proposal.Change.Id, Verdict.Decided) { Height = 77 });
+
+        Assert.Equal((Position.None, 77), (node.Testimony().Position, node.Testimony().Height));
+    }
+
     private RegisterClient CreateClient(int acceptor)
     {
         var client = new RegisterClient(new NodeInstance(_cluster.Ids[acceptor].Node, 1), new ClientTiming(), new SeededRandom(5), _outbox, _cluster[acceptor]);

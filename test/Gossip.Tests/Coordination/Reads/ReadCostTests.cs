@@ -14,13 +14,16 @@ public sealed class ReadCostTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Client_receives_and_holds_only_what_it_asks_for()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Client_receives_and_holds_only_what_it_asks_for(bool isLarge)
     {
         await using var cluster = new LocalCluster { StopsAtOnce = true };
         var voter = await cluster.AddAsync(static options => options.Table = new TableOptions());
         await voter.Store.SetAsync("config/a", "blue", Token);
         await voter.Locks.AcquireAsync("job", cancellationToken: Token);
+        await voter.Store.SetAsync("large", new byte[isLarge ? GossipStore.MaxValueSize : 1], Token);
         await FillAsync(voter);
         var client = await cluster.StartClientAsync();
         var before = Received(client);
@@ -41,6 +44,7 @@ public sealed class ReadCostTests
 
         Assert.Equal(("green", false), (changes.Current.Entry!.ReadText(), changes.Current.HasGap));
         Assert.InRange(Received(client) - before, 1, FewBytes);
+        Assert.Equal((isLarge, 19), (voter.Coordination.Host!.Agreement.Held!.State.IsLarge, (await client.Store.ListAsync("", Token)).Count));
         Assert.Null(client.Coordination.Host!.Agreement.Held);
     }
 
@@ -50,7 +54,7 @@ public sealed class ReadCostTests
     {
         for (var i = 0; i < 16; i++)
         {
-            await node.Store.SetAsync($"cache/{i}", Foreign, Token);
+            await node.Store.SetAsync($"other/{i}", Foreign, Token);
         }
     }
 }

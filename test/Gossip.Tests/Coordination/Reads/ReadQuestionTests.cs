@@ -152,12 +152,12 @@ public sealed class ReadQuestionTests
     }
 
     [Fact]
-    public void Watch_resumes_1024_changes_back_with_values_of_4000_bytes()
+    public void Watch_resumes_1024_changes_back_with_entries_of_4048_bytes()
     {
         var start = _state.Version;
         for (var i = 0; i < ChangeLog.MaxCount; i++)
         {
-            Set("k", new byte[4000]);
+            Set("k", new byte[4047]);
         }
 
         Assert.Equal(ChangeLog.MaxCount, ReadAnswer.Join(Pages(new ReadQuestion(ReadKind.Changes) { Number = start })).Changes.Length);
