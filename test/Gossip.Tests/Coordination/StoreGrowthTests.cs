@@ -88,6 +88,25 @@ public sealed class StoreGrowthTests
     }
 
     [Fact]
+    public async Task Outdated_members_get_no_vote_on_a_large_store_and_are_reported()
+    {
+        using var log = new LogLines();
+        await using var cluster = await GossipTestCluster.StartAsync(["a"], null, log, Token);
+        await WriteAsync(cluster, "a", "large", Small + 1);
+
+        await AddOutdatedAsync(cluster, "old1");
+        await AddOutdatedAsync(cluster, "old2");
+        await cluster.UntilAsync(() => cluster["a"].TableOrNull!.Agreement.Voters!.Acceptors.Length == 3, cancellationToken: Token);
+        await cluster.UntilAsync(() => cluster.Nodes.Values.All(static node => node.Coordination.Host is not null), cancellationToken: Token);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Token);
+
+        Assert.Equal([cluster.IdOf("a")], cluster["a"].Coordination.Host!.Agreement.Voters!.Acceptors.Select(static voter => voter.Node));
+        Assert.Contains("cannot use locks or the store. Update the library on old", (await CheckAsync(cluster, "a")).Description, StringComparison.Ordinal);
+        await cluster.UntilAsync(() => log.Count("cannot use locks or the store") > 0, cancellationToken: Token);
+        await WriteAsync(cluster, "a", "larger", MiB);
+    }
+
+    [Fact]
     public async Task Lock_that_meets_a_full_store_makes_it_large()
     {
         await using var cluster = await GossipTestCluster.StartAsync("a");
