@@ -12,7 +12,7 @@ public sealed record StoreUsage
     /// </summary>
     public ImmutableArray<StoreShare> Shares { get; init; } = [];
 
-    /// <summary>Whether the store has outgrown the limits of older library versions, whose nodes then cannot use locks or the store.</summary>
+    /// <summary>Whether the store has outgrown the limits of older library versions, whose nodes then cannot read it or vote on it.</summary>
     public bool IsLarge { get; init; }
 
     /// <summary>The names of the nodes that do not support the larger limits. While there is one, a store that is not yet large stays small.</summary>

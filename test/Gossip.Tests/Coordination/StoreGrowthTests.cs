@@ -10,6 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>The step to a large store and the reports of its usage, on whole nodes in virtual time. An outdated node here only announces fewer features.</summary>
+[Slow]
 public sealed class StoreGrowthTests
 {
     internal const NodeFeatures Outdated = NodeFeatures.All & ~NodeFeatures.LargeStore;
@@ -35,6 +36,19 @@ public sealed class StoreGrowthTests
         Assert.True((await UsageAsync(cluster, "a", static _ => true)).IsLarge);
         Assert.Equal(MiB, (await cluster.RunAsync(cluster["a"].Store.GetAsync("large0", Token), Token))!.Value.Size);
         Assert.Equal(1, log.Count(Enlarged));
+    }
+
+    [Fact]
+    public async Task Client_commits_the_largest_transaction_to_three_voters()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        var client = await cluster.AddAsync("client", static options => options.Client = true, Token);
+        var sizes = new[] { MiB, MiB, StoreTransaction.MaxSize - (2 * MiB) - (3 * (1 + CoordinationLimits.Overhead)) };
+
+        Assert.True(await cluster.RunAsync(
+            client.Store.CommitAsync(three => three.Set("x", new byte[sizes[0]]).Set("y", new byte[sizes[1]]).Set("z", new byte[sizes[2]]), Token), Token));
+
+        Assert.Equal(sizes, (await cluster.RunAsync(cluster["c"].Store.ListAsync(cancellationToken: Token), Token)).Select(static entry => entry.Value.Size));
     }
 
     [Fact]
@@ -101,8 +115,8 @@ public sealed class StoreGrowthTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Token);
 
         Assert.Equal([cluster.IdOf("a")], cluster["a"].Coordination.Host!.Agreement.Voters!.Acceptors.Select(static voter => voter.Node));
-        Assert.Contains("cannot use locks or the store. Update the library on old", (await CheckAsync(cluster, "a")).Description, StringComparison.Ordinal);
-        await cluster.UntilAsync(() => log.Count("cannot use locks or the store") > 0, cancellationToken: Token);
+        Assert.Contains("cannot read it or vote on it. Update the library on old", (await CheckAsync(cluster, "a")).Description, StringComparison.Ordinal);
+        await cluster.UntilAsync(() => log.Count("cannot read it or vote on it") > 0, cancellationToken: Token);
         await WriteAsync(cluster, "a", "larger", MiB);
     }
 

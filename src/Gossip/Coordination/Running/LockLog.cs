@@ -23,7 +23,7 @@ internal static partial class LockLog
         520,
         LogLevel.Information,
         "The store has outgrown 64 KiB a value or 2.75 MiB in all, and now holds up to 1 MiB a value and 64 MiB in all. "
-            + "Library versions with the smaller limits can no longer use locks or the store, or open the voters' data directories.")]
+            + "Library versions with the smaller limits can no longer read it, or open the voters' data directories.")]
     public static partial void StoreEnlarged(ILogger logger);
 
     [LoggerMessage(521, LogLevel.Warning, "{Description}")]

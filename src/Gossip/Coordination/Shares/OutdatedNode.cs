@@ -6,7 +6,7 @@ namespace Gossip.Coordination;
 
 /// <summary>A node that does not support a large store, or a voter whose version is unknown.</summary>
 /// <param name="Name">The name in messages.</param>
-/// <param name="HasSmallStore">Whether the node's version has locks and a small store, which it loses when the store becomes large.</param>
+/// <param name="HasSmallStore">Whether the node's version can read a small store, so that a large one excludes it.</param>
 internal sealed record OutdatedNode(string Name, bool HasSmallStore)
 {
     private const int MaxNamed = 5;
@@ -32,7 +32,7 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore)
         $"The limits rise to 1 MiB a value and 64 MiB in all once every node supports them. Update the library on {List(nodes)}.";
 
     public static string DescribeExclusion(IReadOnlyList<OutdatedNode> nodes) =>
-        $"The store has outgrown the limits of older library versions, so their nodes cannot use locks or the store. Update the library on {List(nodes)}.";
+        $"The store has outgrown the limits of older library versions, so their nodes cannot read it or vote on it. Update the library on {List(nodes)}.";
 
     private static bool Has(ClusterMember member, string feature) => member.Features.Contains(feature, StringComparer.Ordinal);
 
