@@ -9,8 +9,8 @@ public static class GossipLockServiceCollectionExtensions
 {
     /// <summary>
     /// Registers the cluster's locks as <see cref="IDistributedLockProvider"/>, <see cref="IDistributedSemaphoreProvider"/> and
-    /// <see cref="IDistributedReaderWriterLockProvider"/>. Existing registrations are kept. Locks need <see cref="GossipOptions.Table"/>, so if that option
-    /// is null, this method enables the table with default options.
+    /// <see cref="IDistributedReaderWriterLockProvider"/>. They replace earlier registrations. Locks need <see cref="GossipOptions.Table"/>, so if that
+    /// option is null, this method enables the table with default options.
     /// </summary>
     /// <param name="services">The service collection. It must also contain a gossip node, or a silo that uses gossip clustering.</param>
     /// <returns>The service collection.</returns>
@@ -19,9 +19,9 @@ public static class GossipLockServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         services.PostConfigure<GossipOptions>(static options => options.Table ??= new TableOptions());
         services.TryAddSingleton<GossipLockProvider>();
-        services.TryAddSingleton<IDistributedLockProvider>(static provider => provider.GetRequiredService<GossipLockProvider>());
-        services.TryAddSingleton<IDistributedSemaphoreProvider>(static provider => provider.GetRequiredService<GossipLockProvider>());
-        services.TryAddSingleton<IDistributedReaderWriterLockProvider>(static provider => provider.GetRequiredService<GossipLockProvider>());
+        services.Replace(ServiceDescriptor.Singleton<IDistributedLockProvider>(static provider => provider.GetRequiredService<GossipLockProvider>()));
+        services.Replace(ServiceDescriptor.Singleton<IDistributedSemaphoreProvider>(static provider => provider.GetRequiredService<GossipLockProvider>()));
+        services.Replace(ServiceDescriptor.Singleton<IDistributedReaderWriterLockProvider>(static provider => provider.GetRequiredService<GossipLockProvider>()));
         return services;
     }
 }

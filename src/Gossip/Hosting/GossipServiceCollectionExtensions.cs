@@ -111,7 +111,7 @@ public static class GossipServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds an <see cref="IDistributedCache"/> backed by the cluster's <see cref="GossipStore"/>, unless another cache is already registered. It suits a
+    /// Adds an <see cref="IDistributedCache"/> backed by the cluster's <see cref="GossipStore"/>, in place of any cache registered earlier. It suits a
     /// few thousand small entries, such as sessions. The store needs a table, so this method sets <see cref="GossipOptions.Table"/> to its defaults if it
     /// is null.
     /// </summary>
@@ -125,7 +125,10 @@ public static class GossipServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.PostConfigure<GossipOptions>(static options => options.Table ??= new TableOptions());
-        services.TryAddSingleton<IDistributedCache>(static provider => new StoreCache(provider.GetRequiredService<GossipNode>().Store, TimeProvider.System));
+
+        // Not TryAdd, because MVC and Razor Pages register a cache in memory as their default.
+        services.Replace(ServiceDescriptor.Singleton<IDistributedCache>(
+            static provider => new StoreCache(provider.GetRequiredService<GossipNode>().Store, TimeProvider.System)));
         return services;
     }
 
