@@ -21,6 +21,7 @@ internal sealed partial class GossipMembershipTable(
     private readonly JoinTurn _turn = new();
     private readonly TableSupersession _supersession = silo.Supersession;
     private readonly ShutdownFallback _shutdownFallback = new(silo, membership.Value, logger);
+    private volatile TableSnapshot _lastRead = TableSnapshot.Empty;
 
     private ITableClient Table => silo.Node.Table;
 
@@ -72,6 +73,7 @@ internal sealed partial class GossipMembershipTable(
 
         var (table, isCached) = await _shutdownFallback.ReadAsync(
             token => _supersession.StopHostIfSupersededAsync(Table.ReadAllAsync(token)), cancellationToken).ConfigureAwait(false);
+        _lastRead = table;
 
         // A cached table is returned only during shutdown, when Orleans' next write will be skipped. Orleans still adds one to the version for that write.
         // Report the version one lower, so that Orleans arrives at a version that exists.
@@ -82,7 +84,9 @@ internal sealed partial class GossipMembershipTable(
     {
         ArgumentNullException.ThrowIfNull(key);
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
-        return ToOrleans(await _supersession.StopHostIfSupersededAsync(Table.ReadRowAsync(SiloRow.KeyOf(key), cancellationToken)).ConfigureAwait(false));
+        var table = await _supersession.StopHostIfSupersededAsync(Table.ReadRowAsync(SiloRow.KeyOf(key), cancellationToken)).ConfigureAwait(false);
+        _lastRead = table;
+        return ToOrleans(table);
     }
 
     public async Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken)
@@ -152,6 +156,8 @@ internal sealed partial class GossipMembershipTable(
     private async Task<bool> UpdateEvenIfTerminalAsync(
         string key, byte[] row, string etag, global::Gossip.TableVersion version, bool isDead, CancellationToken cancellationToken)
     {
+        var unknownFields = await GetUnknownFieldsAsync(key, etag, cancellationToken).ConfigureAwait(false);
+        row = [.. row, .. unknownFields.Span];
         try
         {
             return await Table.UpdateRowAsync(key, row, etag, version, isDead, cancellationToken).ConfigureAwait(false);
@@ -161,6 +167,18 @@ internal sealed partial class GossipMembershipTable(
             // Write the new status, but keep the row marked as terminal. That is safe, because cleanup looks at the silo's status.
             return await Table.UpdateRowAsync(key, row, etag, version, isTerminal: true, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// Gets the fields of a row that Orleans' entry cannot carry. The caller has usually just read the row. If the row has another etag by now, the result
+    /// does not matter, because the update fails.
+    /// </summary>
+    private async Task<ReadOnlyMemory<byte>> GetUnknownFieldsAsync(string key, string etag, CancellationToken cancellationToken)
+    {
+        var row = _lastRead.Find(key) is { } known && known.Etag == etag
+            ? known
+            : (await Table.ReadRowAsync(key, cancellationToken).ConfigureAwait(false)).Find(key);
+        return row is not null && SiloRow.IsSilo(row) ? SiloRow.UnknownFieldsOf(row.Value) : default;
     }
 
     /// <summary>

@@ -8,6 +8,10 @@ namespace Orleans.Clustering.Gossip;
 /// Serializes a silo's membership entry to the bytes of a table row, and back. The round trip is lossless: it preserves the order of suspicions, the
 /// difference between a null list and an empty one, and times to the tick. Times are read back as UTC, which is how Orleans treats them.
 /// </summary>
+/// <remarks>
+/// A later version can add fields in two places, and an update of the row keeps both. Bytes after the last field are skipped, but readers of earlier releases
+/// refuse them. While such readers may run, new fields go into the host name as a suffix. All releases keep that text, and Orleans only displays it.
+/// </remarks>
 internal static partial class SiloRow
 {
     private const byte Version = 1;
@@ -57,8 +61,14 @@ internal static partial class SiloRow
     }
 
     /// <summary>Reads a row.</summary>
-    /// <exception cref="InvalidDataException">The row is damaged, or a later version of this library wrote it.</exception>
-    public static MembershipEntry Read(ReadOnlyMemory<byte> row)
+    /// <exception cref="InvalidDataException">The row is damaged, or has a later format.</exception>
+    public static MembershipEntry Read(ReadOnlyMemory<byte> row) => Parse(row).Entry;
+
+    /// <summary>Gets the bytes that a later version of this library has written after the known fields.</summary>
+    /// <exception cref="InvalidDataException">The row is damaged, or has a later format.</exception>
+    public static ReadOnlyMemory<byte> UnknownFieldsOf(ReadOnlyMemory<byte> row) => row[Parse(row).Length..];
+
+    private static (MembershipEntry Entry, int Length) Parse(ReadOnlyMemory<byte> row)
     {
         try
         {
@@ -84,7 +94,7 @@ internal static partial class SiloRow
                 StartTime = ReadTime(reader),
                 IAmAliveTime = ReadTime(reader),
             };
-            return reader.BaseStream.Position == reader.BaseStream.Length ? entry : throw new InvalidDataException("A silo's row has extra bytes at its end.");
+            return (entry, (int)reader.BaseStream.Position);
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or ArgumentException or IOException)
         {
