@@ -73,6 +73,24 @@ public sealed class StoreOptionsTests
         Assert.True(isValid || (error is OrleansConfigurationException && error.Message.Contains("DataDirectory", StringComparison.Ordinal) && error.Message.Contains("AcceptLoss", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("Orleans:Clustering:Table:Votes", "yes", 1)]
+    [InlineData("Orleans:Clustering:Table:Votes", "no", 0)]
+    [InlineData("Orleans:Clustering:Table:DataDirectory", "/var/lib/app/table", 0)]
+    public void Grain_storage_without_a_data_directory_warns_once(string key, string value, int warnings)
+    {
+        using var log = new Warnings();
+        using var host = Host(
+            silo => silo.AddGossipGrainStorage("carts").Services.AddSingleton<ILoggerProvider>(log),
+            (Provider, "Gossip"),
+            ("Orleans:GrainStorage:PubSubStore:ProviderType", "Gossip"),
+            (key, value));
+
+        host.Services.GetServices<IConfigurationValidator>().OfType<GrainStorageDurabilityCheck>().Single().ValidateConfiguration();
+
+        Assert.Equal(warnings, log.Lines.Count(static line => line.Contains("lost in a full restart", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Value_that_cannot_be_read_is_refused()
     {
