@@ -455,7 +455,9 @@ internal sealed class AgreementEngine
         {
             _context.Report(AgreementEventKind.StoreSuperseded, $"{witness}");
             OnStoreFailed(
-                now, "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one");
+                now,
+                "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one. "
+                + DataLoss.OfDirectory);
         }
     }
 

@@ -28,7 +28,7 @@ internal static class StoreOwner
             throw new TableStoreException(
                 TableStoreFailure.OfAnotherCluster,
                 $"The data directory '{path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. "
-                + $"Set that option to '{storedValue}' to keep using that directory's table, or give this node an empty directory.");
+                + $"Set that option to '{storedValue}' to keep using that directory's table, or give this node an empty directory. {DataLoss.OfDirectory}.");
         }
 
         return options.NodeId is not { } id || BelongsTo(stored, id, label) ? stored.Node : throw new TableStoreException(
@@ -37,7 +37,7 @@ internal static class StoreOwner
             + $"{(stored.Label is { Name: { Length: > 0 } name } ? $"'{UntrustedText.Clean(name, UntrustedText.MaxQuoted)}'" : stored.Node)}, "
             + $"but {nameof(GossipOptions.NodeId)} is '{id}'. If the directory was copied, give this node an empty one, "
             + $"because otherwise two nodes would vote as one. If it is this node's own directory, leave {nameof(GossipOptions.NodeId)} out: "
-            + "the directory stores the identity.");
+            + $"the directory stores the identity. {DataLoss.OfDirectory}.");
     }
 
     /// <summary>Gets the options that are stored in the data directory. The node id is included only if it is a name, not a UUID.</summary>

@@ -71,7 +71,8 @@ internal static partial class AgreementLog
         64,
         LogLevel.Error,
         "A member uses the {Register} of another cluster. {Text}. Two clusters never merge. "
-            + "Stop the nodes of one cluster, remove their data directories, and start them with Seeds that point to the other cluster.")]
+            + "Stop the nodes of one cluster, remove their data directories, and start them with Seeds that point to the other cluster. "
+            + $"All data of the stopped cluster is lost, so export its store first. {DataLoss.OfDirectory}.")]
     public static partial void ForeignCluster(ILogger logger, string register, string text);
 
     [LoggerMessage(
@@ -106,7 +107,7 @@ internal static partial class AgreementLog
         LogLevel.Error,
         "The data directory of this node is a copy or a restored backup: {Witness} has seen a newer version of it. "
             + "This node has stopped voting, because earlier votes may be missing from this copy. "
-            + "Move the directory away and restart the node with an empty one.")]
+            + $"Move the directory away and restart the node with an empty one. {DataLoss.OfDirectory}.")]
     public static partial void StoreSuperseded(ILogger logger, string witness);
 
     [LoggerMessage(72, LogLevel.Information, "This node stores its copy of the {Register} in {Directory}.")]
@@ -150,7 +151,8 @@ internal static partial class AgreementLog
         82,
         LogLevel.Error,
         "A member uses another successor of the same {Register}. {Text}. The two never merge. "
-            + "Stop the nodes that use one of them, remove their data directories, and start them again.")]
+            + "Stop the nodes that use one of them, remove their data directories, and start them again. "
+            + $"What those nodes wrote since the split is lost, so export their store first. {DataLoss.OfDirectory}.")]
     public static partial void RivalSuccessor(ILogger logger, string register, string text);
 
     [LoggerMessage(

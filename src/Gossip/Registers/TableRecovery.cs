@@ -108,13 +108,13 @@ public sealed class TableRecoveryException : GossipException
 
 /// <summary>
 /// Thrown when this node's table has no majority, and reachable members use a different successor table that has a majority. The two tables never merge, and
-/// a retry does not help. Stop this node, remove its data directory, and start it again.
+/// a retry does not help. Stop this node, remove its data directory, and start it again. Data that only this node has is then lost.
 /// </summary>
 public sealed class TableSupersededException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableSupersededException(string message)
-        : base($"{message} Stop this node, remove its data directory, and start it again.")
+        : base($"{message} Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.")
     {
     }
 }

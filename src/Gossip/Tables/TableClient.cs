@@ -275,7 +275,10 @@ internal sealed class TableClient : ITableClient
             TableOutcome.Full => throw CreateTableFullException(key, length),
             TableOutcome.VersionExhausted =>
                 throw new TableLimitException(
-                    "The version of the table", 1L + int.MaxValue, int.MaxValue, "Start a new cluster with TableOptions.VersionFloor = None."),
+                    "The version of the table",
+                    1L + int.MaxValue,
+                    int.MaxValue,
+                    "Start a new cluster with TableOptions.VersionFloor = None. It begins with an empty table and store, so export the store first."),
             _ => throw new TableOperationUnknownException(change.GetType().Name),
         };
     }

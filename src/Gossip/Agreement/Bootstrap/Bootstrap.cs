@@ -148,8 +148,7 @@ internal sealed class Bootstrap
 
     /// <summary>Records why the store of this node cannot take its slot in the list.</summary>
     public void Refuse(string reason) =>
-        WaitReason =
-            $"this node's store cannot take part, because {reason}: remove its data directory (unless you need the table in it), or continue without this node";
+        WaitReason = $"this node's store cannot take part, because {reason}: continue without this node, or remove its data directory. {DataLoss.OfDirectory}";
 
     /// <summary>Gets the reason why this node must not vote for a new register yet, or null if it may.</summary>
     private string? FindObstacle(long now, IReadOnlyCollection<AgreementPeer> peers)

@@ -233,7 +233,8 @@ internal sealed class StoreDirectory : IDisposable
 
         return identity.Version <= StoreIdentity.LargeVersion ? identity : throw new TableStoreException(
             TableStoreFailure.TooNew,
-            $"The data directory '{path}' was written by a newer version of this library. Start that version, or give the node an empty directory.");
+            $"The data directory '{path}' was written by a newer version of this library. Start that version, or give the node an empty directory. "
+            + $"{DataLoss.OfDirectory}.");
     }
 
     private static StoreIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId)
@@ -250,7 +251,8 @@ internal sealed class StoreDirectory : IDisposable
             ? throw new TableStoreException(
                 TableStoreFailure.Superseded,
                 $"The data directory '{path}' is outdated: another copy of it has been in use, and has recorded votes that this copy lacks. "
-                + "Move this directory away and start the node with an empty one. The node then gets the table from the other members.")
+                + "Move this directory away and start the node with an empty one. The node then gets the data from the other members. "
+                + $"{DataLoss.OfDirectory}.")
             : identity;
     }
 
@@ -270,14 +272,15 @@ internal sealed class StoreDirectory : IDisposable
     private static TableStoreException Unwritable(string path, Exception inner) => new(
         TableStoreFailure.Unwritable,
         $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. "
-        + $"Free up disk space, repair the directory, or choose another one ({nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}).",
+        + $"Free up disk space, repair the directory, or choose another one ({nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}). "
+        + $"{DataLoss.OfDirectory}.",
         inner);
 
     private static TableStoreException Damaged(string path, string file, string problem) => new(
         TableStoreFailure.Damaged,
         $"In the data directory '{path}', the file '{file}' {problem}. A crash cannot cause such damage, so it is not repaired: "
         + "voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. "
-        + "The node then gets the table from the other members.");
+        + $"The node then gets the data from the other members. {DataLoss.OfDirectory}.");
 
     private void WriteIdentity(StoreIdentity identity)
     {

@@ -83,7 +83,7 @@ internal sealed class Recovery(AgreementContext context, EpochFollower follower,
         {
             AbortSurvey(
                 $"no reachable member has a copy of the {context.Setup.Name}, so a recovery would create an empty one: "
-                + "start the members that have a copy, or stop all nodes and start a new cluster");
+                + "start the members that have a copy, or stop all nodes and start a new cluster, in which all of this data is lost");
             return;
         }
 

@@ -71,8 +71,8 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         new RegisterFacts("coordination", "coordination.version", HeightStep),
         MessageKind.CoordinationRequest,
         static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
-        static message =>
-            new CoordinationUnavailableException($"{message} Stop this node, remove its data directory, and start it again.", mayHaveHappened: false));
+        static message => new CoordinationUnavailableException(
+            $"{message} Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.", mayHaveHappened: false));
 
     public PacketKind? Packets => PacketKind.Agreement;
 

@@ -1,0 +1,10 @@
+namespace Gossip.Agreement;
+
+/// <summary>The text that follows every advice to remove, empty or replace a data directory.</summary>
+internal static class DataLoss
+{
+    public const string OfDirectory =
+        "A data directory holds its node's copy of the table, the locks and the store, with Orleans' reminders, subscriptions and grain state. "
+        + "Data that no other node of the cluster has is lost with it, so keep the files until you have checked. "
+        + "Any replica-N directories inside it belong to other nodes, and must stay";
+}
