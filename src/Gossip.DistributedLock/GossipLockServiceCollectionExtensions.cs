@@ -21,7 +21,8 @@ public static class GossipLockServiceCollectionExtensions
         services.TryAddSingleton<GossipLockProvider>();
         services.Replace(ServiceDescriptor.Singleton<IDistributedLockProvider>(static provider => provider.GetRequiredService<GossipLockProvider>()));
         services.Replace(ServiceDescriptor.Singleton<IDistributedSemaphoreProvider>(static provider => provider.GetRequiredService<GossipLockProvider>()));
-        services.Replace(ServiceDescriptor.Singleton<IDistributedReaderWriterLockProvider>(static provider => provider.GetRequiredService<GossipLockProvider>()));
+        services.Replace(
+            ServiceDescriptor.Singleton<IDistributedReaderWriterLockProvider>(static provider => provider.GetRequiredService<GossipLockProvider>()));
         return services;
     }
 }

@@ -18,8 +18,11 @@ public sealed class GossipClusteringOptions : GossipOptions
     internal const int DefaultInitializationSeconds = 60;
     internal const int DefaultReportSeconds = 5;
 
-    /// <summary>Creates options with <see cref="GossipOptions.Table"/> already set, because every silo needs the table.</summary>
-    public GossipClusteringOptions() => Table = new TableOptions();
+    /// <summary>
+    /// Creates options with <see cref="GossipOptions.Table"/> already set, because every silo needs the table. It also sets
+    /// <see cref="GossipOptions.AllowClusterRename"/>, because Orleans' data belongs to the service and not to the cluster.
+    /// </summary>
+    public GossipClusteringOptions() => (Table, AllowClusterRename) = (new TableOptions(), true);
 
     /// <summary>
     /// How long a starting silo waits for the membership table before it fails with an error that names the cause. Must be greater than zero and less

@@ -36,6 +36,12 @@ internal sealed record AgreementSetup
 
     public required BootstrapPlan Bootstrap { get; init; }
 
+    /// <summary>Why this node must not vote for a first register, although no member may report one. Null if there is no such reason.</summary>
+    public string? BootstrapObstacle { get; init; }
+
+    /// <summary>Sentences that say where missing voters may be, each after a blank. They follow the description of a missing majority.</summary>
+    public string MissingVotersHint { get; init; } = "";
+
     /// <summary>An existing register to join. Null if the cluster must create the register, or if the store already knows it.</summary>
     public RegisterOrigin? Origin { get; init; }
 

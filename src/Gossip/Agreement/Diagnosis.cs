@@ -42,7 +42,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
             + $"({string.Join(", ", configuration.Acceptors.Select(Describe))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
             + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount < configuration.Majority
-                ? " Start the missing voters again. "
+                ? $"{context.Setup.MissingVotersHint} Start the missing voters again. "
                     + $"If they are lost for good, recover the {context.Setup.Name} on a node that votes "
                     + $"({nameof(GossipNode)}.{context.Setup.RecoveryPropertyName})."
                 : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableVoterState.Missing)

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Discovery;
 using Gossip.Node;
@@ -245,24 +244,28 @@ public sealed partial class GossipNode
     /// <summary>Opens the sockets and the stores, plugs the features into the runtime, and tries the seeds once.</summary>
     private async Task OpenAndJoinAsync(CancellationToken cancellationToken)
     {
-        var storedId = await SharingViolation.RetryAsync(() => StoreOwner.Find(_options), Time, cancellationToken).ConfigureAwait(false);
+        using var directory = await NodeDirectory.ChooseAsync(_options, Time, cancellationToken).ConfigureAwait(false);
         var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, Logger) : null;
         var seedResolver = SeedLookup.CreateResolver(_options.DnsServers, Time, SeededRandom.Mix(RandomSeed));
         var plan = await AddressPlan.OpenAsync(_options, seedResolver, Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var random = new SeededRandom(RandomSeed);
-        var runtime = NodeSetup.CreateRuntime(_options, storedId, plan, Keys, random, _context, StopInBackground);
+        var runtime = NodeSetup.CreateRuntime(_options, directory?.Own, plan, Keys, random, _context, StopInBackground);
         runtime.Add(Messages.Service, Topics, Streams.Service);
         _context.Attach(runtime);
         if (_options.Table is { } table)
         {
             var bootstrap = NodeSetup.CreateBootstrapPlan(_options, table, plan.Advertised); // throws before the directory is locked
-            var settings = NodeSetup.CreateRegisterSettings(_options, table, _registerMetrics);
+            var settings = NodeSetup.CreateRegisterSettings(_options, table, directory, _registerMetrics);
             TableOrNull = await NodeTable.OpenAsync(_context, table, settings, bootstrap, random, cancellationToken).ConfigureAwait(false);
             CoordinationOrNull = new NodeCoordination(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()));
             runtime.Add(TableOrNull.Agreement, CoordinationOrNull);
+            if (directory is not null)
+            {
+                runtime.Add(directory.FinishOpening(_context, TableOrNull));
+            }
         }
 
-        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name), cancellationToken).ConfigureAwait(false);
+        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
         var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
         GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);
         OptionWarnings.Log(_options, plan.Advertised, Logger);

@@ -19,11 +19,11 @@ internal static class NodeSetup
     public static bool GuessesSeeds(this GossipOptions options) => options.Seeds.Count == 0 && !options.HasSeedProviders;
 
     public static NodeRuntime CreateRuntime(
-        GossipOptions options, NodeId? storedId, AddressPlan plan, GossipKeys keys, SeededRandom random, NodeContext node, Action onFailed)
+        GossipOptions options, ReplicaDirectory? directory, AddressPlan plan, GossipKeys keys, SeededRandom random, NodeContext node, Action onFailed)
     {
         var (time, logger) = (node.TimeProvider, node.Logger);
         var identity = new NodeIdentity(
-            storedId ?? NewId(options, plan.Advertised, random),
+            directory?.Identity?.Node ?? NewId(options, plan.Advertised, isFurtherReplica: directory?.Number > 1, random),
             plan.Advertised,
             PacketHeader.HashCluster(options.ClusterName, options.ServiceId),
             options.Versions,
@@ -50,13 +50,17 @@ internal static class NodeSetup
         return runtime;
     }
 
-    public static RegisterSettings CreateRegisterSettings(GossipOptions options, TableOptions table, RegisterMetrics metrics) => new(
+    public static RegisterSettings CreateRegisterSettings(GossipOptions options, TableOptions table, NodeDirectory? directory, RegisterMetrics metrics) => new(
         StoreOwner.CreateLabel(options),
-        options.Client || table.DataDirectory is null ? null : Path.GetFullPath(table.DataDirectory),
+        directory?.Own.Path,
         OffersVote: table.Votes && !options.Client,
         table.Zone,
         ProtocolTiming.For(options.Profile),
-        metrics);
+        metrics)
+    {
+        BootstrapObstacle = directory?.BootstrapObstacle,
+        MissingVotersHint = directory?.MissingVotersHint ?? "",
+    };
 
     public static BootstrapPlan CreateBootstrapPlan(GossipOptions options, TableOptions table, in NodeEndpoint advertised) => options.Client
         ? BootstrapPlan.Never
@@ -67,7 +71,7 @@ internal static class NodeSetup
             advertised,
             usesDevelopmentDefaults: !options.WebOnly && options.BindAddress is null && options.GuessesSeeds());
 
-    public static List<FactChange> GetInitialFacts(GossipOptions options, string? name)
+    public static List<FactChange> GetInitialFacts(GossipOptions options, string? name, NodeDirectory? directory)
     {
         List<FactChange> facts = name is null ? [] : [new FactChange(FactKind.System, ViewBuilder.NameKey, name)];
         if (options.ApplicationVersion.Length > 0)
@@ -75,18 +79,23 @@ internal static class NodeSetup
             facts.Add(new FactChange(FactKind.System, ViewBuilder.ApplicationVersionKey, options.ApplicationVersion));
         }
 
+        if (directory?.FormerClusterName is { } former)
+        {
+            facts.Add(new FactChange(FactKind.Metadata, NodeDirectory.FormerClusterKey, former));
+        }
+
         facts.AddRange(options.Tags.Select(tag => new FactChange(FactKind.Tag, tag, true)));
         facts.AddRange(options.Metadata.Select(pair => new FactChange(FactKind.Metadata, pair.Key, pair.Value)));
         return facts;
     }
 
-    private static NodeId NewId(GossipOptions options, in NodeEndpoint advertised, SeededRandom random) => options switch
+    private static NodeId NewId(GossipOptions options, in NodeEndpoint advertised, bool isFurtherReplica, SeededRandom random) => options switch
     {
         { NodeId: { } given } => NodeId.TryParse(given, null, out var id) ? id : NodeId.Derive(options.ClusterName, given),
         { Client: true } => NewRandomId(random), // clients have no address that could identify them
 
         // Another node may later get this address, and must not get the same id.
-        { Table.DataDirectory: not null } when AddressMayChange(options) => NewRandomId(random),
+        { Table.DataDirectory: not null } when isFurtherReplica || AddressMayChange(options) => NewRandomId(random),
 
         // Adding or removing a URL must not change the id.
         _ => NodeId.Derive(options.ClusterName, (advertised.HasSocket ? advertised.SocketPart : advertised).ToString()),

@@ -25,6 +25,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private volatile RegisterValue? _known;
     private volatile RegisterValue? _held;
     private volatile Configuration? _voters;
+    private volatile int _successions;
     private volatile TableStatus? _lastStatus;
     private ClusterView? _readView;
     private long _answeredHeight;
@@ -73,6 +74,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     /// <summary>The current voters. Null until the node knows the register.</summary>
     public Configuration? Voters => _voters;
+
+    /// <summary>The number of predecessors of the register.</summary>
+    public int Successions => _successions;
 
     /// <summary>The error that stops this node from voting until its process restarts, or null.</summary>
     public Exception? Failure { get; private set; }
@@ -241,6 +245,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
 
         Router.Send(outbox);
+        _successions = (int)_engine.Lineage.Ordinal;
 
         // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
         (_known, _voters) = (_engine.Known, _engine.Configuration);

@@ -135,6 +135,20 @@ internal static partial class AgreementLog
     public static partial void CoordinationNotOpened(ILogger logger, Exception error);
 
     [LoggerMessage(
+        77,
+        LogLevel.Warning,
+        "No running node uses the data directories {Directories}, which other replicas have left. They may hold votes that the table or the store needs, so "
+            + "start one replica for each directory. If the cluster has all its voters without them, they are only outdated copies.")]
+    public static partial void DirectoriesUnused(ILogger logger, string directories);
+
+    [LoggerMessage(
+        78,
+        LogLevel.Warning,
+        "The data directory {Directory} moves from cluster {Former} to cluster {Current}, and keeps its data. The table and the store work in the cluster "
+            + "that has a majority of their voters' directories, and are unavailable in the other one.")]
+    public static partial void ClusterRenamed(ILogger logger, string directory, string former, string current);
+
+    [LoggerMessage(
         80,
         LogLevel.Error,
         "The {Register} lost the data of a majority of its voters for good: {Text}. The bootstrap nodes are creating a successor {Register} with the latest "

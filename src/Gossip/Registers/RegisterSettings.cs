@@ -13,6 +13,12 @@ namespace Gossip.Registers;
 /// <param name="Metrics">Measures the registers.</param>
 internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory, bool OffersVote, string Zone, ProtocolTiming Timing, RegisterMetrics Metrics)
 {
+    /// <inheritdoc cref="AgreementSetup.BootstrapObstacle"/>
+    public string? BootstrapObstacle { get; init; }
+
+    /// <inheritdoc cref="AgreementSetup.MissingVotersHint"/>
+    public string MissingVotersHint { get; init; } = "";
+
     /// <summary>Opens or creates the acceptor store, in which this node keeps its votes and its copy of a register.</summary>
     /// <param name="node">The node.</param>
     /// <param name="role">The register.</param>
@@ -51,6 +57,8 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
         Cluster = Label.ClusterName + "\0" + Label.ServiceId,
         Format = format,
         Bootstrap = bootstrap,
+        BootstrapObstacle = BootstrapObstacle,
+        MissingVotersHint = MissingVotersHint,
         IsDurable = store.IsDurable,
         OffersVote = OffersVote,
         IsClient = !node.SpreadsFacts,

@@ -9,6 +9,9 @@ namespace Gossip.Tables;
 /// <summary>The replicated table of a running node: the register that holds it, and the client that users call.</summary>
 internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
 {
+    /// <summary>Whether the node's store had records from an earlier run.</summary>
+    public bool IsRestored { get; private init; }
+
     public static RegisterRole Role { get; } = new(
         "table",
         "table",
@@ -24,8 +27,9 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
     {
         var id = random.NextGuid();
         var store = await settings.OpenStoreAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
+        var isRestored = store.Recovered is not null;
         var setup = settings.CreateSetup(node, store, TableFormat.Instance, bootstrap, random.NextUInt64());
         var agreement = new AgreementHost(node, Role, setup, store, settings.Metrics);
-        return new NodeTable(agreement, new TableClient(agreement, node, options));
+        return new NodeTable(agreement, new TableClient(agreement, node, options)) { IsRestored = isRestored };
     }
 }

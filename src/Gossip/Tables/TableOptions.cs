@@ -10,8 +10,8 @@ public sealed class TableOptions
     private const int DefaultLeaseSeconds = 10;
 
     /// <summary>
-    /// The directory in which the node stores its votes and its copy of the table, so that they survive a restart. The node creates the directory, and no other
-    /// node may use it. Default: null (memory only).
+    /// The directory in which the node stores its votes and its copy of the table, so that they survive a restart. The node creates the directory. Replicas on
+    /// one machine may have the same setting: each further one takes a numbered directory inside it. Default: null (memory only).
     /// </summary>
     /// <remarks>
     /// Without a directory, a restarted node cannot vote until it is accepted as a voter again, and the table is lost if all its voters stop.

@@ -15,7 +15,7 @@ internal sealed partial class GrainStorageDurabilityCheck(IOptions<GossipCluster
         }
     }
 
-    [LoggerMessage(EventId = 20, Level = LogLevel.Warning,
+    [LoggerMessage(EventId = 10, Level = LogLevel.Warning,
         Message = "This silo may be chosen to store grain state and stream subscriptions, but has no data directory. That state is lost in a full restart, "
             + "when all silos stop. To keep it, set Table.DataDirectory in UseGossipClustering or in section Orleans:Clustering.")]
     private partial void LogNoDirectory();

@@ -50,7 +50,7 @@ internal sealed partial class GossipMembershipTable(
         try
         {
             await silo.StartAsync(deadline.Token).ConfigureAwait(false);
-            while (!await IsReadableAsync(error => lastError = error, deadline.Token).ConfigureAwait(false))
+            while (!await TryOpenAsync(error => lastError = error, deadline.Token).ConfigureAwait(false))
             {
                 deadline.Token.ThrowIfCancellationRequested();
             }
@@ -198,11 +198,12 @@ internal sealed partial class GossipMembershipTable(
         return new MembershipTableData(rows, new TableVersion(table.Version.Number - versionDecrement, table.Version.Etag));
     }
 
-    private async Task<bool> IsReadableAsync(Action<TableUnavailableException> onError, CancellationToken cancellationToken)
+    private async Task<bool> TryOpenAsync(Action<TableUnavailableException> onError, CancellationToken cancellationToken)
     {
         try
         {
-            await _supersession.StopHostIfSupersededAsync(Table.ReadAllAsync(cancellationToken)).ConfigureAwait(false);
+            await _supersession.StopHostIfSupersededAsync(ClusterIdRow.TakeOverAsync(silo.Node, cluster.Value.ClusterId, logger, cancellationToken))
+                .ConfigureAwait(false);
             return true;
         }
         catch (TableUnavailableException e)

@@ -30,7 +30,8 @@ internal static partial class SiloRow
     /// the format. Later formats must keep this, so that their rows are reported as unreadable instead of being overlooked.
     /// </summary>
     public static bool IsSilo(TableRow row) =>
-        row.Value.Span is [_, var length, .. var rest] && length <= rest.Length && Ascii.Equals(rest[..length], row.Key) && Address.IsMatch(row.Key);
+        row.Value.Span is [_, var length, .. var rest] && length <= rest.Length && Ascii.Equals(rest[..length], row.Key) && Address.IsMatch(row.Key)
+        && row.Key != ClusterIdRow.Key;
 
     public static byte[] Write(MembershipEntry entry)
     {

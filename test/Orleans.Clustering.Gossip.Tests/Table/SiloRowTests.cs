@@ -9,11 +9,13 @@ public sealed class SiloRowTests
     private const string HostWithFields = "host#CgR6b25lEgJldQ";
 
     /// <summary>The bytes that both earlier releases write for <see cref="Suspected"/>. They read this row, and refuse it with one more byte.</summary>
-    private const string Released = "GOLDEN";
+    private const string Released =
+        "01113132372e302e302e313a313233343540370301000000113132372e302e302e313a3132333435403880b624118a77de0830750000011368"
+        + "6f737423436752366232356c45674a6c6451010673696c6f20370104726f6c65030000000400000000208c108a77de0800208c108a77de08";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    internal static MembershipEntry Suspected()
+    private static MembershipEntry Suspected()
     {
         var entry = Entries.New(7, SiloStatus.Active);
         (entry.HostName, entry.SuspectTimes) = (HostWithFields, [Entries.Vote(8, 1)]);
@@ -57,7 +59,8 @@ public sealed class SiloRowTests
             Assert.True(await writer.UpdateRow(entry, etag, read.Version.Next()));
 
             Assert.Equal(HostWithFields, entry.HostName);
-            Assert.Equal([.. SiloRow.Write(entry), .. unknown], (await table.ReadRowAsync(key, Token)).Find(key)!.Value.ToArray());
+            var stored = (await table.ReadRowAsync(key, Token)).Find(key)!;
+            Assert.Equal([.. SiloRow.Write(entry), .. unknown], stored.Value.ToArray());
         }
     }
 }

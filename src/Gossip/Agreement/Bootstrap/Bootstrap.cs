@@ -167,8 +167,8 @@ internal sealed class Bootstrap
             return $"the observer {observed} remembers a table; this node waits a little longer in case that table still exists";
         }
 
-        return CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers)) ?? CheckSeeds(now, peers) ?? FindRival(peers)
-            ?? FindMissingNodes(now, peers) ?? CheckVolatileStartDelay(now);
+        return (_parent.IsNone ? _setup.BootstrapObstacle : null) ?? CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers))
+            ?? CheckSeeds(now, peers) ?? FindRival(peers) ?? FindMissingNodes(now, peers) ?? CheckVolatileStartDelay(now);
     }
 
     /// <summary>Gets the reason why the inferred list cannot create a register yet.</summary>

@@ -3,7 +3,7 @@ namespace Gossip.Agreement;
 /// <summary>Locks a data directory against other processes. A directory on a file system without working locks is refused.</summary>
 internal static class DirectoryLock
 {
-    private const string Name = "lock";
+    public const string Name = "lock";
 
     /// <summary>The error codes for a file that another process has locked: ERROR_SHARING_VIOLATION on Windows, and EAGAIN on Linux and the BSDs.</summary>
     private static readonly int[] LockedErrors = [unchecked((int)0x80070020), 11, 35];
@@ -44,12 +44,26 @@ internal static class DirectoryLock
             + "and do not set DOTNET_SYSTEM_IO_DISABLEFILELOCKING or System.IO.DisableFileLocking.");
     }
 
+    /// <summary>Locks a file until the result is disposed. Returns null if another process has the lock.</summary>
+    public static FileStream? TryAcquire(string path, string name)
+    {
+        try
+        {
+            return Open(path, name);
+        }
+        catch (IOException e) when (IsLocked(e))
+        {
+            return null;
+        }
+    }
+
     public static TableStoreException InUse(string path, Exception? inner = null) => new(
         TableStoreFailure.InUse,
         $"Another process uses the data directory '{path}'. Give each node a directory of its own, or stop the other process.",
         inner);
 
-    private static FileStream Open(string path) => new(Path.Combine(path, Name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+    private static FileStream Open(string path, string name = Name) =>
+        new(Path.Combine(path, name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
 
     private static bool IsLocked(IOException error) => LockedErrors.Contains(error.HResult);
 }

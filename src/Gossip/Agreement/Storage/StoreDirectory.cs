@@ -80,12 +80,26 @@ internal sealed class StoreDirectory : IDisposable
         }
     }
 
-    /// <summary>Creates an empty file that survives a power failure.</summary>
-    public static void CreateMarkerFile(string path, string name)
+    /// <summary>Creates a directory if necessary, and locks a file in it until the result is disposed. Returns null if another process has the lock.</summary>
+    public static FileStream? TryLock(string path, string name)
     {
         try
         {
-            Replace(path, name, [], beforeStep: null);
+            Create(path);
+            return DirectoryLock.TryAcquire(path, name);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Unwritable(path, e);
+        }
+    }
+
+    /// <summary>Creates or replaces a small file that survives a power failure.</summary>
+    public static void CreateMarkerFile(string path, string name, ReadOnlySpan<byte> content = default)
+    {
+        try
+        {
+            Replace(path, name, content, beforeStep: null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -269,7 +283,7 @@ internal sealed class StoreDirectory : IDisposable
         }
     }
 
-    private static TableStoreException Unwritable(string path, Exception inner) => new(
+    public static TableStoreException Unwritable(string path, Exception inner) => new(
         TableStoreFailure.Unwritable,
         $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. "
         + $"Free up disk space, repair the directory, or choose another one ({nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}). "

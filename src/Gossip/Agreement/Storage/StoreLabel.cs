@@ -11,7 +11,7 @@ internal sealed record StoreLabel(
     [Field(8, MaxBytes = StoreLabel.MaxTextBytes, AllowsInvalidText = true)] string ServiceId,
     [Field(9, MaxBytes = StoreLabel.MaxTextBytes, AllowsInvalidText = true)] string Name)
 {
-    private const int MaxTextBytes = 1024;
+    public const int MaxTextBytes = 1024;
 
     /// <summary>Gets the label that replaces a directory's earlier label. If this label has no node name, the earlier name is kept.</summary>
     public StoreLabel MergeWith(StoreLabel? previous) => Name.Length > 0 || previous is null ? this : this with { Name = previous.Name };

@@ -30,6 +30,13 @@ public class GossipOptions
     public string ServiceId { get; set; } = "";
 
     /// <summary>
+    /// Whether the node takes over a <see cref="TableOptions.DataDirectory"/> that was used under another <see cref="ClusterName"/> and the same
+    /// <see cref="ServiceId"/>. The table and the store continue under the name that has a majority of their voters' directories. If false, such a directory is
+    /// refused. Default: false, but true for an Orleans silo.
+    /// </summary>
+    public bool AllowClusterRename { get; set; }
+
+    /// <summary>
     /// The identity of the node, which must be unique and stay the same across restarts. It is a UUID, or any name of 1 to 128 characters, such as the pod or
     /// machine name. Default: null. Without this option, a member with a <see cref="TableOptions.DataDirectory"/> stores its identity in that directory, so
     /// the identity survives a change of address. Any other member derives its identity from <see cref="ClusterName"/> and its advertised address.

@@ -1,0 +1,45 @@
+using Gossip.Wire;
+
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Describes a data directory to a starting node, which cannot open the directories that other nodes use. No vote depends on it. A directory of an earlier
+/// release has none.
+/// </summary>
+/// <param name="Address">The fixed bind address of the node that used the directory last, or empty.</param>
+/// <param name="HasTable">Whether the directory knows a table.</param>
+/// <param name="Successions">The number of predecessors of that table.</param>
+/// <param name="Epoch">The latest epoch of that table.</param>
+/// <param name="IsVoter">Whether the directory votes in that epoch.</param>
+/// <param name="FormerClusterName">The first cluster name under which the directory voted, if the cluster has another name now.</param>
+[WireMessage]
+internal sealed partial record ReplicaNote(
+    [Field(1, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Address,
+    [Field(2)] bool HasTable,
+    [Field(3)] long Successions,
+    [Field(4)] long Epoch,
+    [Field(5)] bool IsVoter,
+    [Field(6, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string FormerClusterName)
+{
+    private const string FileName = "replica";
+
+    /// <summary>The cautious assumption about a directory that has a store but no readable note.</summary>
+    public static ReplicaNote Assumed { get; } = new("", HasTable: true, Successions: 0, Epoch: 0, IsVoter: true, "");
+
+    /// <summary>Reads the note of a directory. Returns null if it is missing or damaged.</summary>
+    public static ReplicaNote? Load(string directory)
+    {
+        try
+        {
+            var bytes = File.ReadAllBytes(Path.Combine(directory, FileName));
+            return LogFrame.TryRead(bytes, out _, out var payload) && TryRead(payload, out var note) ? note : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <exception cref="TableStoreException">The directory cannot be written.</exception>
+    public void Save(string directory) => StoreDirectory.CreateMarkerFile(directory, FileName, LogFrame.Encode(0, WireEncoding.Encode(this, Write)));
+}

@@ -1,0 +1,106 @@
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+using Gossip.Tables;
+
+namespace Gossip.Node;
+
+/// <summary>The data directory that a starting node has chosen. Other nodes wait with their choice until this node has opened its store.</summary>
+internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaDirectory own, List<ReplicaDirectory> others, IDisposable turn) : IDisposable
+{
+    /// <summary>The metadata key of <see cref="FormerClusterName"/>. It makes Orleans' provider remove the former cluster's silos.</summary>
+    public const string FormerClusterKey = "gossip.former-cluster";
+
+    public string Root => root;
+
+    public ReplicaDirectory Own => own;
+
+    public bool HasOthers => others.Count > 0;
+
+    /// <summary>The cluster name of the directory's previous run, if the node has another one now.</summary>
+    private string? PreviousClusterName =>
+        own.Identity?.Label?.ClusterName is { } name && name != options.ClusterName ? UntrustedText.Clean(name, UntrustedText.MaxQuoted) : null;
+
+    /// <summary>
+    /// The first cluster name under which the directory voted, or null if that is the present name. Only a voter counts, because a new directory may have
+    /// been started under a name that never had the table.
+    /// </summary>
+    public string? FormerClusterName =>
+        (own.Note ?? ReplicaNote.Assumed) switch
+        {
+            { FormerClusterName: { Length: > 0 } first } => first,
+            { IsVoter: true } => own.Identity?.Label?.ClusterName,
+            _ => null,
+        } is { } name && name != options.ClusterName ? name : null;
+
+    /// <inheritdoc cref="AgreementSetup.BootstrapObstacle"/>
+    public string? BootstrapObstacle => others.Find(static other => other.HasTable) is { } other
+        ? $"the data directory '{other.Path}' of another replica holds a table, so no new one is created: start that replica, and check that "
+            + $"{nameof(GossipOptions.Seeds)} lead to it"
+        : null;
+
+    /// <inheritdoc cref="AgreementSetup.MissingVotersHint"/>
+    public string MissingVotersHint =>
+        ((PreviousClusterName ?? FormerClusterName) is not { } former ? ""
+            : $" This node's data directory comes from cluster '{former}'. Voters that run under another name than '{options.ClusterName}' cannot be reached: "
+                + "stop them, and start them on their directories under this name. A recovery while they run would split the data into two histories.")
+        + (HasOthers ? $" Missing voters may be in the data directories {ReplicaDirectory.Describe(others)}, each of which needs a running replica." : "");
+
+    /// <summary>Chooses the directory. Returns null if the node has none.</summary>
+    /// <exception cref="TableStoreException">The directory belongs to another cluster or node, or cannot be used.</exception>
+    public static async Task<NodeDirectory?> ChooseAsync(GossipOptions options, TimeProvider time, CancellationToken cancellationToken)
+    {
+        if (options is not { Client: false, Table.DataDirectory: { } path })
+        {
+            return null;
+        }
+
+        var root = Path.GetFullPath(path);
+        var turn = await ReplicaDirectory.TakeTurnAsync(root, time, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var existing = await SharingViolation.RetryAsync(() => ReplicaDirectory.List(root), time, cancellationToken).ConfigureAwait(false);
+            var own = StoreOwner.Choose(options, root, existing);
+            existing.Remove(own);
+            return new NodeDirectory(options, root, own, existing, turn);
+        }
+        catch
+        {
+            turn.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Writes the note for this run, and lets other nodes choose. Call it when the table's store is open.</summary>
+    /// <exception cref="TableStoreException">The directory cannot be written.</exception>
+    public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table)
+    {
+        var note = own.Note ?? ReplicaNote.Assumed with { HasTable = table.IsRestored, IsVoter = table.IsRestored };
+        note = note with
+        {
+            Address = StoreOwner.GetFixedAddress(options),
+
+            // A node that creates a table alone waits for no other node. So it counts as having one before the next replica looks.
+            HasTable = (note.HasTable && table.IsRestored) || CreatesTableAlone(table.Agreement.Setup),
+            FormerClusterName = FormerClusterName ?? "",
+        };
+        if (note != own.Note)
+        {
+            note.Save(own.Path);
+        }
+
+        turn.Dispose();
+        if (PreviousClusterName is { } previous)
+        {
+            AgreementLog.ClusterRenamed(node.Logger, own.Path, previous, options.ClusterName);
+        }
+
+        return new ReplicaKeeper(node, this, table.Agreement, note);
+    }
+
+    public void Dispose() => turn.Dispose();
+
+    private static bool CreatesTableAlone(AgreementSetup setup) => setup is { BootstrapObstacle: null, Bootstrap.Kind: not BootstrapKind.Developer }
+        && new Bootstrap(setup, setup.BootstrapTiming) is { OwnIndex: 0, List.Entries.Length: 1 };
+}

@@ -1,0 +1,74 @@
+using Gossip.Agreement;
+using Gossip.Registers;
+using Gossip.Runtime;
+
+namespace Gossip.Node;
+
+/// <summary>Keeps the <see cref="ReplicaNote"/> of a running node's directory current, and warns of other replicas' directories that no node uses.</summary>
+internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, AgreementHost table, ReplicaNote first) : INodeService, IAsyncDisposable
+{
+    /// <summary>The time that replicas which start together have to take their directories.</summary>
+    public static readonly TimeSpan UnusedDelay = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _gate = new();
+    private readonly ReplicaNote _first = first;
+    private volatile ReplicaNote _saved = first;
+    private Task _saving = Task.CompletedTask;
+    private Task _warning = Task.CompletedTask;
+    private bool _isDisposed;
+
+    private ReplicaNote Current => table.Voters is { } voters
+        ? _first with { HasTable = true, Successions = table.Successions, Epoch = voters.Epoch, IsVoter = voters.Contains(table.Setup.Acceptor) }
+        : _first;
+
+    public void Start() => _warning = directory.HasOthers ? WarnOfUnusedAsync() : Task.CompletedTask;
+
+    /// <summary>A change of the voters changes the view too, because the node announces it.</summary>
+    public void OnViewChanged(ClusterView view)
+    {
+        lock (_gate)
+        {
+            if (!_isDisposed && Current != _saved)
+            {
+                _saving = _saving.ContinueWith(_ => Save(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+        }
+
+        await Task.WhenAll(_saving, _warning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Save();
+    }
+
+    private void Save()
+    {
+        try
+        {
+            if (Current is var note && note != _saved)
+            {
+                note.Save(directory.Own.Path);
+                _saved = note;
+            }
+        }
+        catch (TableStoreException)
+        {
+            // The next view tries again. A failing disk is reported when the store writes to it.
+        }
+    }
+
+    private async Task WarnOfUnusedAsync()
+    {
+        await Task.Delay(UnusedDelay, node.TimeProvider, node.Stopped).ConfigureAwait(false);
+        using var turn = await ReplicaDirectory.TakeTurnAsync(directory.Root, node.TimeProvider, node.Stopped).ConfigureAwait(false);
+        if (ReplicaDirectory.List(directory.Root).FindAll(static other => other is { IsInUse: false, HasTable: true }) is { Count: > 0 } unused)
+        {
+            AgreementLog.DirectoriesUnused(node.Logger, ReplicaDirectory.Describe(unused));
+        }
+    }
+}
