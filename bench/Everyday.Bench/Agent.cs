@@ -31,30 +31,43 @@ internal static class Agent
             _ => new GossipSide(),
         };
         side.StartAsync(settings).GetAwaiter().GetResult();
-        var (loops, stop) = (Array.Empty<Task<long>>(), new StrongBox<bool>());
+        var (loops, stop) = (Array.Empty<Task<(long Failed, TimeSpan Slowest)>>(), new StrongBox<bool>());
         while (Console.ReadLine()?.Split(' ') is { } command)
         {
             if (command is ["start", var name, var atATime])
             {
                 var (work, isOver) = (Enum.Parse<Work>(name), stop = new StrongBox<bool>());
                 var call = side.Prepare(work);
-                loops = [.. Enumerable.Range(0, AgentSettings.ParseNumber(atATime)).Select(loop => Task.Run(() => RepeatAsync(call, loop, isOver)))];
+                loops = [.. Enumerable.Range(0, AgentSettings.ParseNumber(atATime)).Select(loop => Task.Run(() => RepeatAsync(call, loop, isOver, work == Work.Set)))];
             }
 
             Volatile.Write(ref stop.Value, stop.Value || command is ["stop"]);
-            Console.WriteLine(command is ["stop"] ? $"{Task.WhenAll(loops).GetAwaiter().GetResult().Sum()}" : $"{side.Counted} {Stopwatch.GetTimestamp()}");
+            Console.WriteLine(command switch
+            {
+                ["stop"] => $"{Task.WhenAll(loops).GetAwaiter().GetResult().Sum(static loop => loop.Failed)}",
+                ["slowest"] => $"{Task.WhenAll(loops).GetAwaiter().GetResult().Max(static loop => loop.Slowest).TotalMilliseconds:0}",
+                ["heap"] => $"{GC.GetTotalMemory(forceFullCollection: true)}",
+                _ => $"{side.Counted} {Stopwatch.GetTimestamp()}",
+            });
+            if (command is ["leave"])
+            {
+                ((GossipSide)side).StopAsync().GetAwaiter().GetResult();
+                return;
+            }
         }
     }
 
-    /// <summary>Makes one call after the other, and returns the number of failed ones.</summary>
-    private static async Task<long> RepeatAsync(Call call, int loop, StrongBox<bool> isOver)
+    /// <summary>Makes one call after the other, and returns the number of failed ones. Only slow kinds of calls are timed, because that costs time too.</summary>
+    private static async Task<(long Failed, TimeSpan Slowest)> RepeatAsync(Call call, int loop, StrongBox<bool> isOver, bool isTimed)
     {
-        var failed = 0L;
+        var (failed, slowest) = (0L, 0L);
         for (var turn = loop * 17; !Volatile.Read(ref isOver.Value); turn++)
         {
+            var began = isTimed ? Stopwatch.GetTimestamp() : 0;
             failed += await call(turn) ? 0 : 1;
+            slowest = isTimed ? Math.Max(slowest, Stopwatch.GetTimestamp() - began) : 0;
         }
 
-        return failed;
+        return (failed, Stopwatch.GetElapsedTime(0, slowest));
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
+using Everyday.Bench.Sides;
 using Samples;
 
 namespace Everyday.Bench;
@@ -8,6 +9,8 @@ namespace Everyday.Bench;
 /// <summary>Starts the processes of each system once, and lets the systems take turns at each row, so that they meet the same machine.</summary>
 internal sealed class Campaign(int runs, bool hasStore, CancellationToken token) : IDisposable
 {
+    private const int RestartWriters = 4;
+
     /// <summary>The runtime needs seconds to optimise code while all cores are busy.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
 
@@ -38,8 +41,13 @@ internal sealed class Campaign(int runs, bool hasStore, CancellationToken token)
             }
 
             var (ratio, toUnmeasured) = (Median(rates[0].Zip(rates[2], static (a, b) => a / b)), Median(rates[0].Zip(rates[1], static (a, b) => a / b)));
-            var goal = row.Goal == 0 ? "" : $"{row.Goal:0.0}{(ratio < row.Goal ? " MISSED" : "")}";
+            var goal = row.Goal == 0 ? "" : $"{row.Goal:0.0}{(row.IsMissedBy(ratio) ? " MISSED" : "")}";
             Console.WriteLine($"| {row.Name} | {Describe(rates[0])} | {row.Peer} | {Describe(rates[2])} | {ratio:0.00} | {goal} | {toUnmeasured:0.00} |");
+        }
+
+        if (_agents.TryGetValue(SystemName.GossipFull, out var full))
+        {
+            await ReportFullStoreAsync(full);
         }
 
         Console.WriteLine($"\n{_failures} calls failed.");
@@ -78,6 +86,28 @@ internal sealed class Campaign(int runs, bool hasStore, CancellationToken token)
         _failures += long.Parse(await AskAsync(agents[0], "stop"), CultureInfo.InvariantCulture);
         await Task.Delay(Lead, token); // for what is still on its way
         return before.Zip(after, static (from, to) => (to.Count - from.Count) / Stopwatch.GetElapsedTime(from.At, to.At).TotalSeconds).Min();
+    }
+
+    /// <summary>Measures the heaps, and then restarts each voter as soon as the one before it reads again, while another voter writes.</summary>
+    private async Task ReportFullStoreAsync(Process[] voters)
+    {
+        var heaps = await Task.WhenAll(voters.Select(async voter => double.Parse(await AskAsync(voter, "heap"), CultureInfo.InvariantCulture)));
+        Console.WriteLine($"\nThe largest heap of a voter is {heaps.Max() / (1 << 20):0} MiB, or {heaps.Max() / GossipSide.FullBytes:0.0} times the data (goal: at most 4).");
+        List<string> restarts = [];
+        for (var i = 0; i < voters.Length; i++)
+        {
+            var (writer, leaving, began) = (voters[(i + 2) % voters.Length], voters[i], Stopwatch.GetTimestamp());
+            await AskAsync(writer, $"start {Work.Set} {RestartWriters}");
+            await AskAsync(leaving, "leave");
+            await leaving.WaitForExitAsync(token).WaitAsync(Patience, token);
+            await CountAsync(voters[i] = Start(leaving.StartInfo.FileName, [.. leaving.StartInfo.ArgumentList], isServer: false));
+            var time = Stopwatch.GetElapsedTime(began);
+            await Task.Delay(Measured, token);
+            _failures += long.Parse(await AskAsync(writer, "stop"), CultureInfo.InvariantCulture);
+            restarts.Add($"{await AskAsync(writer, "slowest")} ms (back after {time.TotalSeconds:0.0} s)");
+        }
+
+        Console.WriteLine($"The slowest write while each voter restarts: {string.Join(", ", restarts)} (goal: below 1000 ms).");
     }
 
     private async Task<(long Count, long At)> CountAsync(Process agent)

@@ -6,6 +6,9 @@ internal enum SystemName
     /// <summary>A node as it runs in production: with a key, and with OpenTelemetry collecting its meter.</summary>
     Gossip,
     GossipWithoutMetrics,
+
+    /// <summary>The same as <see cref="Gossip"/>, with entries that fill 90 % of the store.</summary>
+    GossipFull,
     Nats,
     Redis,
     Etcd,
@@ -28,7 +31,7 @@ internal enum Work
     Get,
 }
 
-/// <summary>One line of the result. <paramref name="Goal"/> is the least ratio to the peer, or 0 for none.</summary>
+/// <summary>One line of the result. <paramref name="Goal"/> is the least ratio to the peer, or 0 for none. To a full store, it is the greatest.</summary>
 internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer, double Goal)
 {
     public static Row[] Messages { get; } =
@@ -49,11 +52,15 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
 
     public static Row[] Store { get; } =
     [
-        new("`SetAsync`, one at a time", Work.Set, 1, SystemName.Etcd, 0),
-        new("`SetAsync`, 64 at a time", Work.Set, 64, SystemName.Etcd, 0),
-        new("`GetAsync`, one at a time", Work.Get, 1, SystemName.Etcd, 0),
-        new("`GetAsync`, 64 at a time", Work.Get, 64, SystemName.Etcd, 0),
+        new("`SetAsync`, one at a time", Work.Set, 1, SystemName.Etcd, 1.5),
+        new("`SetAsync`, 64 at a time", Work.Set, 64, SystemName.Etcd, 5),
+        new("`GetAsync`, one at a time", Work.Get, 1, SystemName.Etcd, 5),
+        new("`GetAsync`, 64 at a time", Work.Get, 64, SystemName.Etcd, 5),
+        new("`SetAsync`, one at a time, beside a full store", Work.Set, 1, SystemName.GossipFull, 1.5),
+        new("`SetAsync`, 64 at a time, beside a full store", Work.Set, 64, SystemName.GossipFull, 1.5),
     ];
+
+    public bool IsMissedBy(double ratio) => Peer == SystemName.GossipFull ? ratio > Goal : ratio < Goal;
 
     /// <summary>The number of receivers that count the messages. Calls that have a reply are counted by the caller instead.</summary>
     public int Receivers => Work switch

@@ -26,7 +26,7 @@ internal static class Servers
     /// <summary>Waits until the system's server, if it has one, accepts connections.</summary>
     public static async Task WaitAsync(SystemName system, int port, CancellationToken token)
     {
-        while (system is not (SystemName.Gossip or SystemName.GossipWithoutMetrics))
+        while (system is SystemName.Nats or SystemName.Redis or SystemName.Etcd)
         {
             using var client = new TcpClient();
             try

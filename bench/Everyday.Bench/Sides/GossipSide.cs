@@ -7,6 +7,9 @@ namespace Everyday.Bench.Sides;
 /// <summary>A node with a key, and otherwise with its defaults.</summary>
 internal sealed class GossipSide : Side
 {
+    /// <summary>90 % of the store, in bytes as its limit counts them.</summary>
+    public const int FullBytes = 64 * 1024 * 1024 / 10 * 9;
+
     private const int Note = 128, Question = 129, Posted = 130, OrderType = 131;
 
     private GossipNode _node = null!;
@@ -25,11 +28,13 @@ internal sealed class GossipSide : Side
             options.Seeds.Add($"127.0.0.1:{port}");
         }
 
-        Meters = settings.System == SystemName.Gossip ? Sdk.CreateMeterProviderBuilder().AddMeter("Gossip").AddInMemoryExporter(new List<Metric>()).Build() : null;
+        Meters = settings.System != SystemName.GossipWithoutMetrics ? Sdk.CreateMeterProviderBuilder().AddMeter("Gossip").AddInMemoryExporter(new List<Metric>()).Build() : null;
         _node = await GossipNode.StartAsync(options);
         await _node.WaitForMembersAsync(settings.Ports.Length);
         await (options.Table is not null ? FillStoreAsync(settings) : settings.Number > 0 ? ReceiveAsync(settings.Number) : Task.CompletedTask);
     }
+
+    public async Task StopAsync() => await _node.DisposeAsync();
 
     public override Call Prepare(Work work)
     {
@@ -59,7 +64,7 @@ internal sealed class GossipSide : Side
 
     private async Task FillStoreAsync(AgentSettings settings)
     {
-        if (settings.Number > 0)
+        if (await _node.Store.GetAsync(Keys[^1]) is not null || settings.Number > 0)
         {
             return;
         }
@@ -69,6 +74,17 @@ internal sealed class GossipSide : Side
         {
             await Task.Delay(100);
         }
+
+        // Entries as small as reminders, which cost the most memory for their size. No share may fill the store alone. Some lie between the measured keys.
+        const int EntryBytes = 175, Overhead = 48;
+        var count = settings.System == SystemName.GossipFull ? (FullBytes - (Keys.Length * (Overhead + Keys[^1].Length + Value.Length))) / EntryBytes : 0;
+        await Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(StoreTransaction.MaxCount), async (numbers, token) => await _node.Store.CommitAsync(
+            changes => Array.ForEach(numbers, number =>
+            {
+                var key = $"{((number % 4) switch { 0 => Key(number / 4), 1 => "orleans/state", _ => "orleans/reminders" })}/{number:D64}";
+                changes.Set(key, Value[..(EntryBytes - Overhead - key.Length)]);
+            }),
+            token));
     }
 
     private async Task ReceiveAsync(int number)
