@@ -20,11 +20,15 @@ internal sealed class StateTransfer
     private readonly Dictionary<NodeId, StateSender> _senders = [];
     private readonly RecentStates _recent = new(MaxRecent);
     private readonly StateReceiver _receiver;
+    private readonly LastVotes _votes;
     private RegisterValue? _accepted;
     private long _cleanUpAt = long.MaxValue;
 
-    public StateTransfer(AgreementContext context) =>
-        (_context, _timing, _receiver) = (context, context.Setup.TransferTiming, new StateReceiver(context, GetOwnStates));
+    public StateTransfer(AgreementContext context)
+    {
+        (_context, _timing) = (context, context.Setup.TransferTiming);
+        (_receiver, _votes) = (new StateReceiver(context, GetOwnStates), new LastVotes(_timing.VoterRetention));
+    }
 
     public long NextDeadline => Math.Min(_receiver.NextDeadline, _cleanUpAt);
 
@@ -35,6 +39,11 @@ internal sealed class StateTransfer
     public T? Admit<T>(long now, NodeInstance from, T message)
         where T : class
     {
+        if (message is Accepted vote)
+        {
+            _votes.OnVote(now, vote);
+        }
+
         if (WholeValue.In(message) is not { State: StatePlaceholder } value)
         {
             return message;
@@ -66,7 +75,7 @@ internal sealed class StateTransfer
     public bool OnFetch(long now, NodeInstance from, FetchChunk request)
     {
         var sender = _senders.GetValueOrDefault(from.Id) ?? new StateSender(_timing, _context.Setup.Format.Empty);
-        if (sender.OnFetch(now, from, request, Find) is not { } chunk)
+        if (sender.OnFetch(now, from, request, position => Find(position) ?? _votes.Find(position)) is not { } chunk)
         {
             return false;
         }
@@ -84,6 +93,7 @@ internal sealed class StateTransfer
         if (_context.Acceptor.Value is { State.IsLarge: true } value && !ReferenceEquals(value, _accepted))
         {
             _recent.Add(value.Position, value.State, now + _timing.Retention.Ticks);
+            _votes.OnAccepted(now, _context.Acceptor.AcceptedBallot, value, _context.Acceptor.AcceptedBallot.Proposer == _context.Setup.Self);
             _context.Proposer.ForgetBefore(value);
         }
 

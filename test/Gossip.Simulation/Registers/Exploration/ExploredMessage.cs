@@ -7,7 +7,8 @@ internal sealed class ExploredMessage
 {
     public ExploredMessage(int proposer, int acceptor, AcceptorRequest request)
     {
-        (Proposer, Acceptor, Request) = (proposer, acceptor, request);
+        // As after a journey over the network, the acceptor must apply the batches itself.
+        (Proposer, Acceptor, Request) = (proposer, acceptor, request is Accept accept ? accept with { Delta = accept.Delta with { Result = null } } : request);
         Hash = HashOf(AgreementFormat.Encode(request));
     }
 
