@@ -196,14 +196,19 @@ internal sealed class AgreementEngine
         ProcessOutput(now);
     }
 
-    /// <summary>Handles a change for this node's proposer.</summary>
-    public void OnProposal(long now, Proposal proposal)
+    /// <summary>Handles changes for this node's proposer. They share a round.</summary>
+    public void OnProposal(long now, params ReadOnlySpan<Proposal> proposals)
     {
-        if (_proposalHandler.Submit(now, proposal) is { } refusal)
+        Proposer.HoldRound();
+        foreach (var proposal in proposals)
         {
-            _context.Outbox.Answers.Add(refusal);
+            if (_proposalHandler.Submit(now, proposal) is { } refusal)
+            {
+                _context.Outbox.Answers.Add(refusal);
+            }
         }
 
+        Proposer.ReleaseRound();
         ProcessOutput(now);
     }
 

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using Gossip.Agreement;
+using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
@@ -7,11 +9,17 @@ using Gossip.Wire;
 namespace Gossip.Registers;
 
 /// <summary>A decoded agreement message, with the generation of the node that made the original request.</summary>
-internal sealed record AgreementMessage(ulong Generation, object Body);
+internal sealed record AgreementMessage(ulong Generation, object Body)
+{
+    /// <summary>The further proposals or answers of the same packet, or null.</summary>
+    public List<AgreementMessage>? Further { get; init; }
+}
 
 /// <summary>Encodes and sends the messages of a register's agreement (consensus) protocol, and decodes received ones. Thread-safe.</summary>
 internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegisterFormat format, RegisterRole role)
 {
+    private const int MaxSharedBytes = 64 * 1024;
+
     private readonly AgreementFormat _acceptorFormat = new(new ValueFormat(format));
     private readonly ProposalFormat _proposalFormat = new(new ValueFormat(format));
 
@@ -23,28 +31,22 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
             return null;
         }
 
-        return role.FromWire(kind) switch
-        {
-            MessageKind.AcceptorRequest when _acceptorFormat.TryRead(body, out AcceptorRequest request) => new AgreementMessage(generation, request),
-            MessageKind.AcceptorReply when generation == self.Generation && _acceptorFormat.TryRead(body, out AcceptorReply reply) =>
-                new AgreementMessage(generation, reply),
-            MessageKind.Proposal when ProposalFormat.TryRead(body, out Proposal proposal) && proposal.Change.Id.Session.Id == from =>
-                new AgreementMessage(generation, proposal),
-            MessageKind.ProposalAnswer when _proposalFormat.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self =>
-                new AgreementMessage(generation, answer),
-            MessageKind.Turn when TurnMessage.TryRead(body, out var turn) => new AgreementMessage(generation, turn),
-            MessageKind.Event when generation == self.Generation => new AgreementMessage(generation, new RegisterEvent(body.ToArray())),
-            _ => null,
-        };
+        var message = Read(role.FromWire(kind), generation, body, from);
+        return message is { Body: Proposal or ProposalAnswer }
+            ? message with { Further = AgreementPacket.ReadFurther(packet, further => Read(role.FromWire(kind), generation, further, from)) }
+            : message;
     }
 
     public bool Send(NodeId to, AcceptorRequest request) => Send(to, MessageKind.AcceptorRequest, self.Generation, AgreementFormat.Encode(request));
 
     public bool Send(NodeInstance to, AcceptorReply reply) => Send(to, MessageKind.AcceptorReply, AgreementFormat.Encode(reply));
 
-    public bool Send(NodeId to, Proposal proposal) => Send(to, MessageKind.Proposal, self.Generation, ProposalFormat.Encode(proposal));
+    public bool Send(NodeId to, params ReadOnlySpan<Proposal> proposals) =>
+        SendTogether(new NodeInstance(to, self.Generation), MessageKind.Proposal, proposals, ProposalFormat.Encode);
 
-    public bool Send(ProposalAnswer answer) => Send(answer.Id.Session, MessageKind.ProposalAnswer, ProposalFormat.Encode(answer));
+    /// <summary>Sends answers to one session.</summary>
+    public bool Send(params ReadOnlySpan<ProposalAnswer> answers) =>
+        SendTogether(answers[0].Id.Session, MessageKind.ProposalAnswer, answers, ProposalFormat.Encode);
 
     public bool Send(NodeId to, TurnMessage message) => message.Step == TurnStep.Grant
         ? Send(message.Turn.Owner, MessageKind.Turn, message.Encode()) // the owner may be a client
@@ -98,6 +100,52 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
 
         return node.Transport.TrySendFrameWithoutFlush(member.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
     }
+
+    /// <summary>Sends messages in few packets if the receiver reads such packets, which saves encrypting and handling each of them.</summary>
+    private bool SendTogether<T>(NodeInstance to, MessageKind kind, ReadOnlySpan<T> messages, Func<T, byte[]> encode)
+    {
+        var member = messages.Length > 1 ? node.View.Find(to.Id) : null;
+        var limit = member?.Features.Contains(FeatureNames.LargeStore, StringComparer.Ordinal) == true ? MaxSharedBytes : 0;
+        var (bodies, bytes, isSent) = (new List<byte[]>(messages.Length), 0, true);
+        foreach (var message in messages)
+        {
+            var body = encode(message);
+            if (bodies.Count > 0 && bytes + body.Length > limit)
+            {
+                SendBodies();
+            }
+
+            bodies.Add(body);
+            bytes += body.Length;
+        }
+
+        SendBodies();
+        return isSent;
+
+        void SendBodies()
+        {
+            isSent &= bodies.Count > 1
+                ? node.Transport.TrySendFrameWithoutFlush(
+                    member!.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, CollectionsMarshal.AsSpan(bodies)))
+                : kind == MessageKind.Proposal ? Send(to.Id, kind, to.Generation, bodies[0]) : Send(to, kind, bodies[0]);
+            bodies.Clear();
+            bytes = 0;
+        }
+    }
+
+    private AgreementMessage? Read(MessageKind kind, ulong generation, ReadOnlySpan<byte> body, NodeId from) => kind switch
+    {
+        MessageKind.AcceptorRequest when _acceptorFormat.TryRead(body, out AcceptorRequest request) => new AgreementMessage(generation, request),
+        MessageKind.AcceptorReply when generation == self.Generation && _acceptorFormat.TryRead(body, out AcceptorReply reply) =>
+            new AgreementMessage(generation, reply),
+        MessageKind.Proposal when ProposalFormat.TryRead(body, out Proposal proposal) && proposal.Change.Id.Session.Id == from =>
+            new AgreementMessage(generation, proposal),
+        MessageKind.ProposalAnswer when _proposalFormat.TryRead(body, out ProposalAnswer answer) && answer.Id.Session == self =>
+            new AgreementMessage(generation, answer),
+        MessageKind.Turn when TurnMessage.TryRead(body, out var turn) => new AgreementMessage(generation, turn),
+        MessageKind.Event when generation == self.Generation => new AgreementMessage(generation, new RegisterEvent(body.ToArray())),
+        _ => null,
+    };
 
     private PacketHeader Header => node.Header() with { Kind = PacketKind.Agreement };
 }

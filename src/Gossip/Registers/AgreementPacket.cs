@@ -1,3 +1,4 @@
+using System.Buffers;
 using Gossip.Wire;
 
 namespace Gossip.Registers;
@@ -11,24 +12,60 @@ internal static class AgreementPacket
     private const int GenerationField = 1;
     private const int BodyField = 2;
 
+    /// <summary>Further messages of the same kind and generation. Older library versions skip them, so only newer ones get any.</summary>
+    private const int FurtherBodyField = 3;
+
+    /// <summary>The maximum overhead of a further message in bytes.</summary>
+    private const int FurtherFraming = 6;
+
     /// <summary>The maximum overhead in bytes: the packet header, the generation, and the fields' keys and lengths.</summary>
     private const int Framing = PacketHeader.Size + 64;
 
-    public static byte[] Write(in PacketHeader header, MessageKind kind, ulong generation, ReadOnlySpan<byte> body)
+    public static byte[] Write(in PacketHeader header, MessageKind kind, ulong generation, params ReadOnlySpan<byte[]> bodies)
     {
-        var packet = new byte[Framing + body.Length];
-        header.Write(packet);
-        var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
-        Span<byte> prefix = stackalloc byte[Framing - PacketHeader.Size];
-        var inner = new WireWriter(prefix);
+        var size = Framing;
+        foreach (var body in bodies)
+        {
+            size += body.Length + FurtherFraming;
+        }
+
+        var buffer = ArrayPool<byte>.Shared.Rent(size);
+        var inner = new WireWriter(buffer);
         inner.Number(GenerationField, generation);
-        inner.Key(BodyField, WireType.Bytes);
-        inner.Varint((ulong)body.Length);
-        writer.Key((int)kind, WireType.Bytes);
-        writer.Varint((ulong)(inner.Position + body.Length));
-        writer.Raw(inner.Written);
-        writer.Raw(body);
-        return packet[..(PacketHeader.Size + writer.Position)];
+        for (var i = 0; i < bodies.Length; i++)
+        {
+            inner.Key(i == 0 ? BodyField : FurtherBodyField, WireType.Bytes);
+            inner.Varint((ulong)bodies[i].Length);
+            inner.Raw(bodies[i]);
+        }
+
+        var start = new WireWriter(stackalloc byte[Framing]);
+        start.Key((int)kind, WireType.Bytes);
+        start.Varint((ulong)inner.Position);
+        var packet = new byte[PacketHeader.Size + start.Position + inner.Position];
+        header.Write(packet);
+        start.Written.CopyTo(packet.AsSpan(PacketHeader.Size));
+        inner.Written.CopyTo(packet.AsSpan(PacketHeader.Size + start.Position));
+        ArrayPool<byte>.Shared.Return(buffer);
+        return packet;
+    }
+
+    /// <summary>Reads the further messages of a packet that <see cref="TryRead"/> has accepted. Returns null if there are none.</summary>
+    public static List<T>? ReadFurther<T>(ReadOnlySpan<byte> packet, Func<ReadOnlySpan<byte>, T?> read)
+        where T : class
+    {
+        var reader = new WireReader(packet[PacketHeader.Size..]);
+        var inner = new WireReader(reader.Next() ? reader.Bytes : default);
+        List<T>? messages = null;
+        while (inner.Next())
+        {
+            if (inner.Field == FurtherBodyField && read(inner.Bytes) is { } message)
+            {
+                (messages ??= []).Add(message);
+            }
+        }
+
+        return messages;
     }
 
     /// <summary>Gets the kind of the message without reading the rest.</summary>

@@ -64,13 +64,29 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
     /// <summary>Queues an action for the pump. If <paramref name="runInline"/> is true, the action may run on this thread before the call returns.</summary>
     public void Post(Action<AgreementEngine, long> action, bool runInline = false)
     {
-        if (IsStopping)
+        Enqueue(action);
+        if (!IsStopping)
         {
-            return; // the pump has ended
+            Wake(runInline);
         }
+    }
 
-        _queue.Enqueue(new Item(action, 0));
-        Wake(runInline);
+    /// <summary>Queues an action, which may wait until <see cref="RunHere"/> is called.</summary>
+    public void Enqueue(Action<AgreementEngine, long> action)
+    {
+        if (!IsStopping)
+        {
+            _queue.Enqueue(new Item(action, 0));
+        }
+    }
+
+    /// <summary>Runs the queued actions on this thread, unless another thread is running the pump.</summary>
+    public void RunHere()
+    {
+        if (HasWork && !IsStopping)
+        {
+            Wake(inline: true);
+        }
     }
 
     /// <summary>Queues the action for a received message, and may run it on this thread. Returns false if the queue is full or the pump has ended.</summary>

@@ -84,13 +84,13 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
 
     private void SendForClients(AgreementOutbox outbox)
     {
-        foreach (var (to, proposal) in outbox.Proposals)
+        foreach (var (to, proposals) in Group(outbox.Proposals, static sent => sent.To, static sent => sent.Proposal))
         {
             if (to == self.Id)
             {
-                pump.Post((engine, now) => engine.OnProposal(now, proposal));
+                pump.Post((engine, now) => engine.OnProposal(now, proposals));
             }
-            else if (links.Send(to, proposal))
+            else if (links.Send(to, proposals))
             {
                 _nodesToFlush.Add(to);
             }
@@ -100,16 +100,16 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
             }
         }
 
-        foreach (var answer in outbox.Answers)
+        foreach (var (session, answers) in Group(outbox.Answers, static answer => answer.Id.Session, static answer => answer))
         {
-            if (answer.Id.Session == self)
+            if (session == self)
             {
-                pump.Post((engine, now) => engine.OnAnswer(now, self.Id, answer));
+                pump.Post((engine, now) => Array.ForEach(answers, answer => engine.OnAnswer(now, self.Id, answer)));
             }
             else
             {
-                links.Send(answer);
-                _nodesToFlush.Add(answer.Id.Session.Id);
+                links.Send(answers);
+                _nodesToFlush.Add(session.Id);
             }
         }
 
@@ -126,6 +126,11 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
             }
         }
     }
+
+    private static IEnumerable<(TKey To, T[] Messages)> Group<TItem, TKey, T>(List<TItem> items, Func<TItem, TKey> to, Func<TItem, T> message) =>
+        items.Count == 0 ? []
+        : items.Count == 1 ? [(to(items[0]), [message(items[0])])]
+        : items.GroupBy(to, message).Select(static group => (group.Key, group.ToArray()));
 
     private void Handle(AgreementEngine engine, long now, NodeId from, AgreementMessage message)
     {
@@ -147,11 +152,13 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
             case { Body: AcceptorReply reply }:
                 engine.OnReply(now, from, reply);
                 break;
-            case { Body: Proposal proposal } when extension?.AcceptsChange(proposal.Change.Body.Span) != false:
-                engine.OnProposal(now, proposal);
+            case { Body: Proposal }:
+                var proposals = (message.Further ?? []).Prepend(message).Select(static each => (Proposal)each.Body);
+                engine.OnProposal(now, [.. proposals.Where(proposal => extension?.AcceptsChange(proposal.Change.Body.Span) != false)]);
                 break;
             case { Body: ProposalAnswer answer }:
                 engine.OnAnswer(now, from, answer);
+                message.Further?.ForEach(further => engine.OnAnswer(now, from, (ProposalAnswer)further.Body));
                 break;
             case { Body: TurnMessage turn }:
                 engine.OnTurn(now, from, turn);

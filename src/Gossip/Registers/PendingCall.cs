@@ -5,11 +5,12 @@ namespace Gossip.Registers;
 
 /// <summary>
 /// A read or change that is waiting for its result from the agreement engine. The caller uses <see cref="WaitAsync"/>; only the engine's processing loop (the
-/// pump) calls the other methods. Results are delivered through the thread pool's global queue, so callers resume in the order in which their calls finished.
-/// The pool's local queues would reverse that order, and the last of several competing writers would always go first.
+/// pump) calls the other methods. Callers resume in the order in which their calls finished. The pool's local queues would reverse that order, and the
+/// last of several competing writers would always go first.
 /// </summary>
 /// <param name="isChange">Whether the call may change the register.</param>
-internal sealed class PendingCall(bool isChange) : IThreadPoolWorkItem
+/// <param name="callers">Resumes the caller.</param>
+internal sealed class PendingCall(bool isChange, ResumingCallers callers) : IThreadPoolWorkItem, IChainedWork
 {
     private readonly TaskCompletionSource<ClientResult> _completion = new();
     private readonly Strand? _strand = Strand.OfCall;
@@ -44,8 +45,22 @@ internal sealed class PendingCall(bool isChange) : IThreadPoolWorkItem
     {
         (Diagnosis, SupersedingTableDescription) = (diagnosis, supersedingTableDescription);
         Volatile.Write(ref _result, result);
-        Strand.ContinueCall(_strand, this);
+        if (_strand is null)
+        {
+            callers.Add(this);
+        }
+        else
+        {
+            _strand.Post(this);
+        }
     }
 
     void IThreadPoolWorkItem.Execute() => _completion.TrySetResult(_result!);
+
+    int IChainedWork.Run()
+    {
+        callers.BeforeResume();
+        _completion.TrySetResult(_result!);
+        return 1;
+    }
 }

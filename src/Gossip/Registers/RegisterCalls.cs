@@ -8,6 +8,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     private readonly Dictionary<long, PendingCall> _calls = [];
     private readonly Dictionary<long, Action<ClientResult>> _changeCallbacks = [];
     private readonly Dictionary<long, TurnHandle> _turns = [];
+    private readonly ResumingCallers _callers = new(pump.RunHere);
     private long _lastTicket;
 
     /// <summary>Makes a call that <paramref name="begin"/> passes to the engine with the time and a ticket. Throws unless the call is done.</summary>
@@ -15,15 +16,15 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
         bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var call = new PendingCall(isChange);
-        pump.Post(
-            (engine, now) =>
-            {
-                _calls.Add(++_lastTicket, call);
-                call.Begin();
-                begin(engine, now, _lastTicket);
-            },
-            runInline: true);
+        var call = new PendingCall(isChange, _callers);
+        pump.Enqueue((engine, now) =>
+        {
+            _calls.Add(++_lastTicket, call);
+            call.Begin();
+            begin(engine, now, _lastTicket);
+        });
+        _callers.AfterCall();
+
         var result = await call.WaitAsync(pump.Ended, cancellationToken).ConfigureAwait(false);
         return result.Status switch
         {

@@ -20,6 +20,8 @@ internal sealed class Proposer
     private readonly Rounds _rounds;
     private readonly EpochOpening _opening;
     private readonly HashSet<NodeId> _unreachable = [];
+    private bool _isRoundHeld;
+    private bool _isRoundDue;
 
     public Proposer(NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
     {
@@ -142,6 +144,19 @@ internal sealed class Proposer
         {
             _queue.Add(new Submission(ticket, change, deadline, after), isUrgent);
             _maintenance?.OnChangeReceived(now, change);
+            Advance();
+        }
+    }
+
+    /// <summary>Lets the changes that are submitted until <see cref="ReleaseRound"/> share a round.</summary>
+    public void HoldRound() => _isRoundHeld = true;
+
+    public void ReleaseRound()
+    {
+        var isDue = _isRoundDue;
+        (_isRoundHeld, _isRoundDue) = (false, false);
+        if (isDue)
+        {
             Advance();
         }
     }
@@ -354,7 +369,8 @@ internal sealed class Proposer
             BeginPrepare();
         }
 
-        if (_state.Phase == ProposerPhase.Leading)
+        _isRoundDue = _state.Phase == ProposerPhase.Leading && _isRoundHeld;
+        if (_state.Phase == ProposerPhase.Leading && !_isRoundHeld)
         {
             _rounds.Begin();
         }

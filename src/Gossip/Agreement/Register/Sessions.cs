@@ -95,10 +95,7 @@ internal sealed class Sessions
     /// </summary>
     public bool TryAddResult(Change change, ReadOnlyMemory<byte> result, out Sessions after)
     {
-        var session = _sessions.GetValueOrDefault(change.Id.Session, Session.Empty);
-        var first = Math.Max(session.FirstOutstanding, change.FirstOutstanding);
-        var results = session.Results.RemoveRange(session.Results.Keys.TakeWhile(sequence => sequence < first));
-        var next = new Session(first, results.SetItem(change.Id.Sequence, result), session.Unknown);
+        var next = _sessions.GetValueOrDefault(change.Id.Session, Session.Empty).Add(change, result);
         after = With(change.Id.Session, next);
         return next.Bytes <= MaxSessionBytes && (after.Bytes <= MaxBytes || after.Bytes <= Bytes);
     }
@@ -129,7 +126,24 @@ internal sealed partial record Session(
 
     public static Session Empty { get; } = new(0, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Empty);
 
-    public int Bytes { get; } = Overhead + Unknown.Length + Results.Values.Sum(static result => result.Length + ResultOverhead);
+    public int Bytes { get; private init; } = Overhead + Unknown.Length + Results.Values.Sum(static result => result.Length + ResultOverhead);
+
+    /// <summary>Adds the result of a change that has none yet, and removes the results that the client has stopped waiting for.</summary>
+    public Session Add(Change change, ReadOnlyMemory<byte> result)
+    {
+        var (first, results, bytes) = (Math.Max(FirstOutstanding, change.FirstOutstanding), Results, Bytes);
+        foreach (var (sequence, old) in Results)
+        {
+            if (sequence >= first)
+            {
+                break;
+            }
+
+            (results, bytes) = (results.Remove(sequence), bytes - old.Length - ResultOverhead);
+        }
+
+        return this with { FirstOutstanding = first, Results = results.Add(change.Id.Sequence, result), Bytes = bytes + result.Length + ResultOverhead };
+    }
 
     private static bool TryReadResults(ReadOnlySpan<byte> bytes, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Builder results)
     {

@@ -10,6 +10,8 @@ public sealed class PendingCallTests
     private const int Rounds = 1000;
     private static readonly ClientResult Done = new(1, ClientStatus.Done);
 
+    private static readonly ResumingCallers Callers = new(static () => { });
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>The last batch completes a call, and the pump ends before the thread pool continues the caller.</summary>
@@ -18,7 +20,7 @@ public sealed class PendingCallTests
     {
         for (var round = 0; round < Rounds; round++)
         {
-            var call = new PendingCall(isChange: true);
+            var call = new PendingCall(isChange: true, Callers);
             call.Begin();
             call.Complete(Done, "", null);
             Assert.Equal(ClientStatus.Done, (await call.WaitAsync(Task.CompletedTask, Token).InTime()).Status);
@@ -31,7 +33,7 @@ public sealed class PendingCallTests
     [InlineData(false, true, nameof(ClientStatus.Stopped))]
     public async Task Unsettled_call_reports_whether_it_may_have_happened(bool isChange, bool hasBegun, string expected)
     {
-        var call = new PendingCall(isChange);
+        var call = new PendingCall(isChange, Callers);
         if (hasBegun)
         {
             call.Begin();
