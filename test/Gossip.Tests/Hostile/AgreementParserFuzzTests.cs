@@ -65,12 +65,20 @@ public sealed class AgreementParserFuzzTests
     public void Packet_parser_reads_or_refuses_any_bytes()
     {
         var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, GoldenPackets.Cluster, GoldenPackets.A);
-        var golden = AgreementPacket.Write(header, MessageKind.Proposal, 7, new byte[40]);
+        var golden = AgreementPacket.Write(header, MessageKind.Proposal, 7, new byte[40], new byte[3], new byte[5]);
+        Assert.Equal([3, 5], AgreementPacket.ReadFurther(golden, static further => further.ToArray())!.Select(static further => further.Length));
         Fuzz.Run("agreement packet", [golden], 0, 0, static input =>
         {
             if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out var body))
             {
                 Assert.True(body.Length <= input.Length);
+            }
+        });
+        Fuzz.Run("further messages", [golden], 256, 32, static input =>
+        {
+            if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out _))
+            {
+                Assert.True((AgreementPacket.ReadFurther(input, static _ => "")?.Count ?? 0) < input.Length);
             }
         });
     }

@@ -4,6 +4,7 @@ using Gossip.Messaging;
 using Gossip.Operations;
 using Gossip.Security;
 using Gossip.Topics;
+using Gossip.Registers;
 using Gossip.Wire;
 using Xunit;
 
@@ -52,6 +53,9 @@ public class WireDocumentTests
         {
             Check(message, message, bytes, used);
         }
+
+        var shared = AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0, GoldenPackets.A), MessageKind.Proposal, 1, [1], [2]);
+        Check("two proposals", Root, shared.AsSpan(PacketHeader.Size), used);
 
         // The packets must exercise the schema, or the check above would prove little.
         string[] unused = [.. from message in Schema from number in message.Value.Keys where !used.Contains((message.Key, number)) select $"{message.Key}.{number}"];
