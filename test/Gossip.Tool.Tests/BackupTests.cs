@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Tool.Tests;
@@ -41,6 +43,23 @@ public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster
 
         Assert.Equal((ExitCode.Success, "", ExitCode.Failed, ExitCode.Success), (exported.ExitCode, exported.Output, cut.ExitCode, imported.ExitCode));
         Assert.Equal(value, await cluster.First.Store.GetAsync<byte[]>("pipe", Token));
+    }
+
+    /// <summary>The backup is larger than a pipe's buffer, so a write fails whenever the reader ends.</summary>
+    [Fact]
+    public async Task Export_fails_when_the_reader_of_its_pipe_ends()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "On Windows, .NET hides a broken pipe.");
+        for (var i = 0; i < 20; i++)
+        {
+            await cluster.First.Store.SetAsync($"large/{i}", new byte[60_000], Token);
+        }
+
+        string[] tool = ["dotnet", "exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll"), "store", "export", "-", .. cluster.Place];
+        var (_, output, errors) = await TestProcess.RunAsync(new ProcessStartInfo("/bin/sh", ["-c", "(\"$@\"; echo code $? >&2) | head -c 8", "sh", .. tool]));
+
+        Assert.Equal("GOSSIPBK", output.Trim());
+        Assert.Contains($"code {ExitCode.Failed}", errors, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace Gossip.Tool;
 
 /// <summary>The standard streams of the process, or substitutes in a test.</summary>
@@ -9,6 +11,8 @@ internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter 
 {
     /// <summary>The width to assume if the terminal does not report one.</summary>
     public const int DefaultWidth = 80;
+
+    private const int StandardOutputDescriptor = 1;
 
     /// <summary>Whether a person types the input, so that a prompt makes sense.</summary>
     public bool IsInteractive { get; init; }
@@ -24,6 +28,26 @@ internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter 
     {
         IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
         OpenBinaryInput = Console.IsInputRedirected ? Console.OpenStandardInput : null,
-        OpenBinaryOutput = Console.IsOutputRedirected ? Console.OpenStandardOutput : null,
+        OpenBinaryOutput = Console.IsOutputRedirected ? OpenStandardOutput : null,
     };
+
+    /// <summary>
+    /// The console's stream ignores a pipe whose reader has ended, so a lost backup would count as a success. A file keeps that stream, because a
+    /// <see cref="FileStream"/> does not move the position that the shell shares.
+    /// </summary>
+    private static Stream OpenStandardOutput()
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            var output = new FileStream(new SafeFileHandle(StandardOutputDescriptor, ownsHandle: false), FileAccess.Write, bufferSize: 0);
+            if (!output.CanSeek)
+            {
+                return output;
+            }
+
+            output.Dispose();
+        }
+
+        return Console.OpenStandardOutput();
+    }
 }

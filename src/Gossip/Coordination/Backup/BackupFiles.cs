@@ -18,7 +18,9 @@ internal static class BackupFiles
         }
 
         var temporary = GetTemporaryName(path);
-        var file = Create(temporary);
+        var file = Directory.Exists(directory)
+            ? Create(temporary)
+            : throw new DirectoryNotFoundException($"The directory '{directory}' does not exist. Create it, or choose another place for the backup.");
         try
         {
             T result;

@@ -7,9 +7,6 @@ namespace Gossip.Coordination;
 /// <summary>Writes a snapshot of the store as a backup, while its pages arrive.</summary>
 internal sealed class BackupWriter(Stream destination, CancellationToken cancellationToken) : IDisposable
 {
-    /// <summary>The keys of Orleans' leases. A restored lease has no holder, and could replace a running silo's lease with a shorter one.</summary>
-    private const string LeasePrefix = "orleans/leases/";
-
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly List<BackupEntry> _block = [];
     private int _blockBytes;
@@ -28,7 +25,7 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
                 await WriteFrameAsync(new BackupHeader(BackupFormat.Number, version, time, prefix), BackupHeader.Write).ConfigureAwait(false);
             }
 
-            foreach (var stored in page.Entries.Where(static entry => entry.BoundTo == 0 && !entry.Key.StartsWith(LeasePrefix, StringComparison.Ordinal)))
+            foreach (var stored in page.Entries.Where(OutlivesItsWriter))
             {
                 var entry = new BackupEntry(stored.Key, stored.Kind, stored.Value, GetTimeToLive(stored, page.Clock), stored.Unknown);
                 var entrySize = entry.Size;
@@ -49,6 +46,9 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
     }
 
     public void Dispose() => _hash.Dispose();
+
+    /// <summary>A restored lease of Orleans would have no holder, and could replace the lease of a running silo with a shorter one.</summary>
+    private static bool OutlivesItsWriter(StoredEntry entry) => entry.BoundTo == 0 && ShareKinds.Of(entry) != ShareKind.Leases;
 
     /// <summary>The committed clock lags behind, so the time is never too short. An entry that is due keeps one tick, because zero means no expiry.</summary>
     private static TimeSpan GetTimeToLive(StoredEntry entry, TimeSpan clock) =>
