@@ -4,6 +4,12 @@
 //   client CLUSTER KEY SEED   the same as a client
 //   tables FOLDER             writes data directories of the table, as text
 //   packets TESTS.DLL         prints the golden packets of that version's own tests, as text
+//
+// With -p:Silo=true, from commit 09ecb2bd on:
+//
+//   fill DIRECTORY            fills a silo's new store, and prints its contents and its files, as text
+//   show DIRECTORY            prints the contents of a silo's store
+//   grow DIRECTORY            writes past the limit of commit 09ecb2bd
 
 using Gossip.Compatibility;
 
@@ -21,6 +27,19 @@ switch (args)
     case ["packets", var tests]:
         GoldenBytes.Print(tests);
         return 0;
+#if SILO
+    case ["fill", var directory]:
+        Console.WriteLine(string.Join('\n', await StoredSilo.WriteAsync(directory)));
+        return 0;
+    case ["show" or "grow", var directory]:
+        await using (var silo = await StoredSilo.StartAsync(directory))
+        {
+            await (args[0] == "grow" ? silo.GrowAsync() : Task.CompletedTask);
+            Console.WriteLine(string.Join('\n', await silo.DescribeAsync()));
+        }
+
+        return 0;
+#endif
     default:
         Console.Error.WriteLine("node CLUSTER KEY [SEED] | client CLUSTER KEY SEED | tables FOLDER | packets TESTS.DLL");
         return 2;

@@ -1,0 +1,157 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Net;
+using System.Security.Cryptography;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using Orleans.Storage;
+using Samples;
+
+namespace Gossip.Compatibility;
+
+/// <summary>A single silo with a data directory. It uses only the API of commit 09ecb2bd, so that each version can write a directory and read the other's.</summary>
+internal sealed class StoredSilo(IHost host) : IAsyncDisposable
+{
+    /// <summary>The key of an entry that expires two seconds after the directory was saved.</summary>
+    public const string Expiring = "expiring";
+
+    private const string Storage = "Default";
+    private const int Grains = 10;
+
+    public GossipNode Node => host.Services.GetRequiredService<GossipNode>();
+
+    private IReminderTable Reminders => host.Services.GetRequiredService<IReminderTable>();
+
+    private IGrainStorage States => host.Services.GetRequiredKeyedService<IGrainStorage>(Storage);
+
+    public static async Task<StoredSilo> StartAsync(string directory)
+    {
+        var ports = FreePorts.Find(2);
+        var host = new HostBuilder().UseOrleans(silo => silo
+            .Configure<ClusterOptions>(static options => options.ClusterId = options.ServiceId = "stored")
+            .ConfigureEndpoints(IPAddress.Loopback, ports[0], gatewayPort: 0)
+            .UseGossipClustering(options =>
+            {
+                (options.BindAddress, options.Profile) = ($"127.0.0.1:{ports[1]}", GossipProfile.Local);
+                options.Table = new TableOptions { Founding = TableFounding.Single, DataDirectory = directory, OperationTimeout = TimeSpan.FromMinutes(1) };
+            })
+            .UseGossipReminders()
+            .AddGossipGrainStorage(Storage)).Build();
+        try
+        {
+            await host.StartAsync();
+            return new StoredSilo(host);
+        }
+        catch
+        {
+            host.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Creates the files of the lines that <see cref="WriteAsync"/> returned, and returns the other lines.</summary>
+    public static string[] Unpack(string[] lines, string directory)
+    {
+        foreach (var file in lines.Where(IsFile).Select(static line => line.Split(' ')))
+        {
+            var path = Path.Combine(directory, file[1]);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            using var packed = new BrotliStream(new MemoryStream(Convert.FromHexString(file[2])), CompressionMode.Decompress);
+            using var target = File.Create(path);
+            packed.CopyTo(target);
+        }
+
+        return [.. lines.Where(static line => !IsFile(line))];
+
+        static bool IsFile(string line) => line.StartsWith("file ", StringComparison.Ordinal);
+    }
+
+    /// <summary>Fills a new store to its old limit with all that it can hold. Returns the lines of <see cref="DescribeAsync"/>, and one for each file.</summary>
+    public static async Task<string[]> WriteAsync(string directory)
+    {
+        List<string> lines = [];
+        await using (var silo = await StartAsync(directory))
+        {
+            await using var held = await silo.Node.Locks.AcquireAsync("held");
+            await silo.FillAsync(held);
+            lines.AddRange(await silo.DescribeAsync());
+            await silo.Node.Store.SetAsync(Expiring, "soon", new SetOptions { TimeToLive = TimeSpan.FromSeconds(2) });
+            lines.AddRange(Pack(directory, "coordination")); // as a crash leaves it, while the lock is held
+        }
+
+        return [.. lines, .. Pack(directory, "")]; // after an orderly stop, so that the next silo does not wait for this one
+    }
+
+    /// <summary>Lists the reminders, the states of grains, the locks, and all entries but <see cref="Expiring"/>.</summary>
+    public async Task<string[]> DescribeAsync()
+    {
+        List<string> lines = [.. (await Reminders.ReadRows(0, 0)).Reminders
+            .Select(static row => Line($"reminder {row.GrainId} {row.ReminderName} {row.StartAt:O} {row.Period} {row.ETag}")).Order(StringComparer.Ordinal)];
+        for (var i = 0; i < Grains; i++)
+        {
+            var state = new GrainState<List<string>>([]);
+            await States.ReadStateAsync("cart", Grain(i), state);
+            lines.Add($"state {Grain(i)} {state.ETag} {string.Join(',', state.State!)}");
+        }
+
+        lines.AddRange((await Node.Locks.ListAsync()).Select(static holder => Line($"lock {holder.Name} {holder.Token}")));
+        lines.AddRange((await Node.Store.ListAsync()).Where(static entry => entry.Key != Expiring).Select(static entry =>
+            Line($"entry {entry.Key} {entry.Version} {entry.Value.Kind} {Convert.ToHexStringLower(SHA256.HashData(entry.Value.Encoded.Span))[..8]}")));
+        return [.. lines];
+    }
+
+    /// <summary>Writes far more than commit 09ecb2bd has room for, in values that it would allow.</summary>
+    public async Task GrowAsync()
+    {
+        for (var i = 0; i < 120; i++)
+        {
+            await Node.Store.SetAsync($"zz/{i:000}", Filler(60_000, i));
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await host.StopAsync();
+        host.Dispose();
+    }
+
+    private static GrainId Grain(int number) => GrainId.Create("shop", $"{number}/eu");
+
+    private static MessagePayload Filler(int size, int number) => MessagePayload.FromBytes(Enumerable.Repeat((byte)number, size).ToArray());
+
+    private static string Line(FormattableString line) => line.ToString(CultureInfo.InvariantCulture);
+
+    private static List<string> Pack(string directory, string folder) => [.. new DirectoryInfo(Path.Combine(directory, folder)).EnumerateFiles()
+        .Where(static file => file.Name != "lock")
+        .Select(file =>
+        {
+            using var source = file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            using var bytes = new MemoryStream();
+            using (var packed = new BrotliStream(bytes, CompressionLevel.SmallestSize))
+            {
+                source.CopyTo(packed);
+            }
+
+            return $"file {$"{folder}/{file.Name}".TrimStart('/')} {Convert.ToHexStringLower(bytes.ToArray())}";
+        })];
+
+    private async Task FillAsync(GossipLock held)
+    {
+        await Node.Store.SetAsync("text", "Wert 鍵");
+        await Node.Store.SetAsync("bound", "to the lock", new SetOptions { BoundTo = held });
+        await Node.Store.SetAsync("lasting", "for a month", new SetOptions { TimeToLive = TimeSpan.FromDays(30) });
+        await Node.Store.IncrementAsync("counter", 7);
+        for (var i = 0; i < Grains; i++)
+        {
+            var start = new DateTime(2100, 1, 1 + i, 0, 0, 0, DateTimeKind.Utc);
+            await Reminders.UpsertRow(new ReminderEntry { GrainId = Grain(i), ReminderName = "daily", StartAt = start, Period = TimeSpan.FromDays(1) });
+            await States.WriteStateAsync("cart", Grain(i), new GrainState<List<string>>(["book", $"pen{i}"]));
+        }
+
+        for (var i = 0; i < 47; i++)
+        {
+            await Node.Store.SetAsync($"filler/{i:00}", Filler(61_000, i)); // more than 99 % of the room
+        }
+    }
+}
