@@ -13,7 +13,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     /// <summary>The largest number of replies that can wait for the disk. Further requests are ignored, as if the network had lost them.</summary>
     private const int MaxWaiting = 4096;
 
-    /// <summary>How long shutdown waits for a write in progress. A disk that hangs must not block the shutdown.</summary>
+    /// <summary>How long shutdown waits for a last checkpoint, and then for a write in progress. A disk that hangs must not block the shutdown.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -77,6 +77,12 @@ internal sealed class StoreWriter : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_store.HasLongLog && !_areRepliesStopped)
+        {
+            Enqueue(new Write(null, null, () => { }, WriteKind.Compact));
+            await Task.WhenAny(_run, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
+        }
+
         await _closing.CancelAsync().ConfigureAwait(false);
         var closed = CloseAsync();
         await Task.WhenAny(closed, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
@@ -142,6 +148,10 @@ internal sealed class StoreWriter : IAsyncDisposable
             {
                 await RetryAsync(_store.RepairAsync).ConfigureAwait(false);
             }
+            else if (write.Kind == WriteKind.Compact && !_areRepliesStopped)
+            {
+                _store.Compact(_closing.Token);
+            }
             else if (write.Kind == WriteKind.OutdatedMark)
             {
                 await RetryAsync(() =>
@@ -200,6 +210,7 @@ internal sealed class StoreWriter : IAsyncDisposable
         /// <summary>Marks the store as outdated. The mark is written even after replies have stopped.</summary>
         OutdatedMark,
         Repair,
+        Compact,
     }
 }
 

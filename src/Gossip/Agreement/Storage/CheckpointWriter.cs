@@ -69,7 +69,7 @@ internal sealed class CheckpointWriter(StoreDirectory directory, RecordFormat fo
         return _running ?? Task.CompletedTask;
     }
 
-    /// <summary>Waits for the checkpoint in the background, as the caller would wait for a flush. Returns two nulls if there was none, or it was stopped.</summary>
+    /// <summary>Blocks until the checkpoint in the background has ended. Returns two nulls if there was none, or it was stopped.</summary>
     public (FileList? Files, Exception? Error) End()
     {
         var result = _running?.GetAwaiter().GetResult() ?? default;
@@ -90,7 +90,7 @@ internal sealed class CheckpointWriter(StoreDirectory directory, RecordFormat fo
         return file.Written;
     }
 
-    /// <summary>Deletes the file of a failed checkpoint, because the disk may be full. It stays if the list was renamed, and only the last flush failed.</summary>
+    /// <summary>Deletes the file of a failed checkpoint, because the disk may be full. It stays if the list already names it.</summary>
     private void Discard(long number, byte[]? list)
     {
         try

@@ -17,6 +17,9 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <summary>By how much the logs may exceed their limit while a checkpoint is written. Further writes wait for it.</summary>
     private const int MaxLogFactor = 2;
 
+    /// <summary>How many times longer a byte of small writes takes to replay than a byte of a checkpoint takes to read. Measured: 4 to 7.</summary>
+    private const int ReplayCost = 6;
+
     private const int Overhead = 16;
 
     private readonly StoreDirectory _directory;
@@ -47,6 +50,8 @@ internal sealed class DirectoryStore : IAcceptorStore
     public Acceptor? Recovered { get; }
 
     public Action? BackgroundFailed { get; set; }
+
+    public bool HasLongLog => _files is not null && !_mustReplaceLog && LogBytes >= Math.Max(_minLogBytes, _checkpointBytes / ReplayCost);
 
     /// <summary>Runs a checkpoint. Votes may have to wait for it, so it never depends on the thread pool.</summary>
     public Action<Action> RunInBackground { get; set; } = static action => Workers.Queue(new WorkItem(action));
@@ -150,6 +155,33 @@ internal sealed class DirectoryStore : IAcceptorStore
     }
 
     public ValueTask RepairAsync() => AppendAsync([], () => _durable, CancellationToken.None);
+
+    public void Compact(CancellationToken cancellationToken)
+    {
+        using var registration = cancellationToken.Register(Stop);
+        try
+        {
+            if (_checkpoints.IsDone)
+            {
+                EndCheckpoint();
+            }
+
+            if (HasLongLog && !_checkpoints.HasBegun)
+            {
+                BeginCheckpoint(_durable);
+            }
+
+            Stop(); // the token may have been cancelled just before the checkpoint began
+            EndCheckpoint();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _mustReplaceLog = true;
+            throw _directory.Unwritable(e);
+        }
+
+        void Stop() => _ = cancellationToken.IsCancellationRequested ? _checkpoints.CancelAsync() : null;
+    }
 
     /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
     public void MarkOutdated()

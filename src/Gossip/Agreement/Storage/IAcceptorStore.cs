@@ -15,6 +15,9 @@ internal interface IAcceptorStore : IAsyncDisposable
     /// <summary>Called on any thread when a write in the background has failed. The owner must then call <see cref="RepairAsync"/>.</summary>
     Action? BackgroundFailed { get; set; }
 
+    /// <summary>Whether <see cref="Compact"/> would make the next start much faster. Any thread may ask.</summary>
+    bool HasLongLog { get; }
+
     /// <summary>Writes records. They are durable when the call returns.</summary>
     /// <param name="records">The new records in order.</param>
     /// <param name="checkpoint">Gets the whole state as one record, which can replace all earlier ones.</param>
@@ -27,6 +30,10 @@ internal interface IAcceptorStore : IAsyncDisposable
 
     /// <summary>Does what <see cref="AppendAsync"/> does without records: it throws the error of a write in the background, and its retry repairs it.</summary>
     ValueTask RepairAsync();
+
+    /// <summary>Replaces the log with a checkpoint before the store is closed. If it is cancelled, the log stays.</summary>
+    /// <exception cref="TableStoreException">The checkpoint failed. No record is lost.</exception>
+    void Compact(CancellationToken cancellationToken);
 
     /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
     /// <exception cref="TableStoreException">The mark could not be written.</exception>

@@ -14,10 +14,17 @@ internal sealed class MemoryStore(Guid id) : IAcceptorStore
 
     public Action? BackgroundFailed { get; set; }
 
+    public bool HasLongLog => false;
+
     public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken) =>
         ValueTask.CompletedTask;
 
     public ValueTask RepairAsync() => ValueTask.CompletedTask;
+
+    public void Compact(CancellationToken cancellationToken)
+    {
+        // There is no log.
+    }
 
     public void MarkOutdated()
     {

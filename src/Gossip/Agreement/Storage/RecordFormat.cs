@@ -13,8 +13,8 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
     private const int Overhead = 256;
 
     /// <summary>
-    /// The size at which a frame of a <see cref="LargeRecord"/> is complete. Each frame is flushed alone, because a flush of another file on the same disk, such
-    /// as the table's log, may have to wait for it.
+    /// The size at which a frame of a <see cref="LargeRecord"/> is complete. Each frame is flushed alone, because a flush of another file on the same disk,
+    /// such as the table's log, may have to wait for it.
     /// </summary>
     public int FrameBytes => frameBytes;
 

@@ -143,6 +143,19 @@ public sealed class StoreWriterTests
         await Awaiting.UntilAsync(() => store.IsDisposed);
     }
 
+    [Fact]
+    public async Task Stop_begins_a_checkpoint_of_a_long_log_and_cancels_it_if_it_is_slow()
+    {
+        var clock = new TestClock();
+        var store = new GatedStore { HasLongLog = true };
+        var closed = new StoreWriter(store, _ => { }, clock).DisposeAsync().AsTask();
+        await store.Asked.Task.InTime();
+        Assert.False(closed.IsCompleted);
+        clock.AdvanceToNext();
+        await closed.InTime();
+        Assert.True(store.IsDisposed);
+    }
+
     private sealed class GatedStore : IAcceptorStore
     {
         public TaskCompletionSource Gate { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -167,6 +180,14 @@ public sealed class StoreWriterTests
         public Acceptor? Recovered => null;
 
         public Action? BackgroundFailed { get; set; }
+
+        public bool HasLongLog { get; init; }
+
+        public void Compact(CancellationToken cancellationToken)
+        {
+            Asked.SetResult();
+            cancellationToken.WaitHandle.WaitOne();
+        }
 
         public ValueTask RepairAsync() => AppendAsync([], () => Checkpoint, CancellationToken.None);
 

@@ -185,6 +185,28 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
         Assert.Equal(["checkpoint", "checkpoint-1", "identity", "lock", "log-1", "log-5"], _voter.Files());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Long_log_is_compacted_before_a_stop_unless_that_is_cancelled(bool isCancelled)
+    {
+        await StartAsync(entries: 200);
+        await _voter.OpenAsync(usesWorkers: true);
+        for (var writes = 0; !_voter.Store.HasLongLog; writes++)
+        {
+            Assert.InRange(writes, 0, 40);
+            await _voter.WriteAsync();
+        }
+
+        using var stop = new CancellationTokenSource();
+        var caller = Thread.CurrentThread;
+        _voter.BeforeStep = _ => (isCancelled && Thread.CurrentThread != caller ? stop : null)?.Cancel();
+        _voter.Store.Compact(stop.Token);
+        _voter.BeforeStep = null;
+        Assert.Equal(isCancelled, _voter.Store.HasLongLog);
+        await AssertReopensAsync();
+    }
+
     [Fact]
     public async Task Store_keeps_no_earlier_state_alive()
     {
