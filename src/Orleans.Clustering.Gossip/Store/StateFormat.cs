@@ -11,8 +11,8 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen, IServiceProvider services)
 {
     private readonly IGrainStorageSerializer _default = services.GetRequiredService<IGrainStorageSerializer>();
-    private readonly IGrainStorageSerializer _json = ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
-    private readonly IGrainStorageSerializer _binary = ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services);
+    private readonly JsonGrainStorageSerializer _json = ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
+    private readonly OrleansGrainStorageSerializer _binary = ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services);
 
     /// <summary>Whether the store holds compact state. A backup can bring it into a small store, and as JSON it might exceed the limit for a value.</summary>
     private volatile bool _hasReadCompact;

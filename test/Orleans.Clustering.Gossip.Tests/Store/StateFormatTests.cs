@@ -17,7 +17,7 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
 
     private IGrainStorageSerializer Json => silo.Provider.GetRequiredService<IGrainStorageSerializer>();
 
-    private IGrainStorageSerializer Binary => ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(silo.Provider);
+    private OrleansGrainStorageSerializer Binary => ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(silo.Provider);
 
     [Fact]
     public void Small_store_holds_what_earlier_releases_read()
