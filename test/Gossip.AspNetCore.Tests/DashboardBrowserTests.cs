@@ -57,6 +57,7 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         await Assertions.Expect(page.Locator("#locks")).ToHaveTextAsync("nightly-importb");
         await Assertions.Expect(page.Locator("#rows .name")).ToHaveTextAsync([Markup + "f", "a", "b", "c", "d", "e"]);
         await Assertions.Expect(page.Locator("#voters li")).ToHaveCountAsync(3);
+        await Assertions.Expect(page.Locator("#shares li").First).ToHaveTextAsync("application0 % of 51.0 MiB", new() { Timeout = 60_000 });
 
         await cluster.KillAsync("e");
         await Assertions.Expect(page.Locator("#others")).ToHaveTextAsync("1 dead", new() { Timeout = 60_000 });

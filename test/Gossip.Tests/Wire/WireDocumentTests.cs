@@ -83,6 +83,9 @@ public class WireDocumentTests
             ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1) }.Encode().ToArray()),
             ("Answer", WireEncoding.Encode(reply, static (ref WireWriter writer, MessagePayload payload) =>
                 AnswerFields.Write(ref writer, MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1)).ToArray()),
+            ("CoordinationChange", OperationFormat.Encode(new EnlargeStore { Floor = 2 })),
+            ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),
+            ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), "a").Encode()),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
             ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time }).Encode()),

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Gossip;
 using Gossip.Tests;
+using Gossip.Tests.Transport;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -126,6 +128,9 @@ public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper
         var error = await Assert.ThrowsAsync<ReminderException>(() => Writer.UpsertRow(reminder, Token));
         Assert.Contains("share 'reminders'", error.Message, StringComparison.Ordinal);
         Assert.Contains($"the limit is {53 * 1024 * 1024}", error.Message, StringComparison.Ordinal);
+        await Awaiting.UntilAsync(async () =>
+            (await silos.Service<HealthCheckService>(1).CheckHealthAsync(Token)).Entries["gossip"] is { Status: HealthStatus.Degraded, Description: { } text }
+            && text.Contains("share 'reminders'", StringComparison.Ordinal));
 
         foreach (var key in keys)
         {
