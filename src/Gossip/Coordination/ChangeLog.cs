@@ -40,8 +40,8 @@ internal sealed class ChangeLog
     public IEnumerable<StoredChange>? Since(long version) => version < StartVersion ? null : Enumerate(IndexAfter(version));
 
     /// <summary>
-    /// Gets the changes of the keys with a prefix after a version, oldest first. Returns null if one may be missing. A dropped change is not missing if it is the
-    /// only one of its key, and <paramref name="store"/> still has its entry.
+    /// Gets the changes of the keys with a prefix after a version, oldest first. Returns null if one may be missing. A dropped change is not missing if it is
+    /// the only one of its key, and <paramref name="store"/> still has its entry.
     /// </summary>
     public IEnumerable<StoredChange>? Since(long version, string prefix, StoreEntries store)
     {
@@ -65,7 +65,8 @@ internal sealed class ChangeLog
     public ChangeLog Add(StoredChange change, StoredEntry? replaced)
     {
         var (size, replacedSize) = (SizeOf(change), replaced?.Value.Length ?? 0);
-        return new(StartVersion, _changes.Add(change), Bytes + size + (replaced?.Version > StartVersion ? replacedSize : 0), _dropped, Turnover + size + replacedSize);
+        var bytes = Bytes + size + (replaced?.Version > StartVersion ? replacedSize : 0);
+        return new(StartVersion, _changes.Add(change), bytes, _dropped, Turnover + size + replacedSize);
     }
 
     /// <summary>Drops the oldest changes until the log is within its limits. <paramref name="store"/> has the entries whose values do not count.</summary>

@@ -9,7 +9,7 @@ namespace Gossip.Registers;
 /// </summary>
 internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, AgreementLinks links, StoreWriter writer, IRegisterExtension? extension)
 {
-    /// <summary>The size of the answers to questions that may wait for the disk. Further questions are dropped, as a congested network would drop them.</summary>
+    /// <summary>The size of the answers to questions that may wait for the disk. Further questions are dropped, as if the network had lost them.</summary>
     private const long MaxWaitingAnswerBytes = 32 * 1024 * 1024;
 
     private readonly HashSet<NodeId> _nodesToFlush = [];

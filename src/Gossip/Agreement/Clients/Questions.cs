@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 /// <summary>Names the part of a register's state that a read needs, so that a voter can answer it without sending the value.</summary>
 internal interface IQuestion
 {
-    /// <summary>Encodes the question, in at most <see cref="Questions.MaxQuestionBytes"/> bytes. A read from the node's own acceptor does not call it.</summary>
+    /// <summary>Encodes the question, in at most <see cref="Questions.MaxQuestionBytes"/> bytes. A read from the own acceptor needs no encoding.</summary>
     byte[] Encode();
 }
 

@@ -137,7 +137,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
     }
 
-    /// <summary>Reads the current value, which includes every change that was decided before this call. With a question, the result may be its answer.</summary>
+    /// <summary>Reads the current value, which includes every change that was decided before this call. A question may get only its answer.</summary>
     public void Read(long now, long ticket, long deadline, IQuestion? question = null)
     {
         _reads.Add(ticket, deadline, question);

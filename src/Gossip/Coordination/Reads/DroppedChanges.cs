@@ -13,7 +13,7 @@ internal sealed class DroppedChanges(long startVersion)
     /// <summary>The greatest number of keys and ranges of keys.</summary>
     public const int MaxRanges = 512;
 
-    /// <summary>The number of neighbours that are merged to make room. Those with the longest common prefix are chosen, which most likely belong together.</summary>
+    /// <summary>The number of neighbours that are merged to make room. Those with the longest common prefix most likely belong together.</summary>
     private const int MergedAtOnce = 64;
 
     private readonly List<KeyRange> _ranges = [];

@@ -9,7 +9,7 @@ internal static class PagedReads
     private const int MaxAttempts = 3;
 
     /// <summary>
-    /// Lists the entries whose keys start with a prefix, in at least one page. The pages include every change that completed before the first one was requested.
+    /// Lists the entries whose keys start with a prefix, in at least one page. The pages include every change that completed before the first was asked for.
     /// </summary>
     public static async IAsyncEnumerable<StorePage> ListAsync(
         this ICoordinationReader reader, string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -72,7 +72,7 @@ internal sealed partial record ReadQuestion(
         state.FindLock(name)?.Holders.Select(holder => (holder.Key, holder.Value, Lease: state.FindLease(holder.Value.Lease)!))
             .Select(holder => new LockHolder(name, holder.Lease.Owner, holder.Lease.Address, holder.Key, holder.Value.IsShared)) ?? [];
 
-    /// <summary>Takes the items of a page. <paramref name="next"/> is the first item of the next page, which never separates items that belong together.</summary>
+    /// <summary>Takes the items of a page, and finds the first item of the next one. Items that belong together stay on one page.</summary>
     private static ImmutableArray<T> TakePage<T>(IEnumerable<T> items, Func<T, int> sizeOf, out T? next, Func<T, T, bool>? belongTogether = null)
         where T : class
     {
@@ -95,7 +95,8 @@ internal sealed partial record ReadQuestion(
 
     private ReadAnswer ListEntries(CoordinationState state, ReadAnswer answer)
     {
-        var entries = state.Store.From(string.CompareOrdinal(From, Key) > 0 ? From : Key).TakeWhile(entry => entry.Key.StartsWith(Key, StringComparison.Ordinal));
+        var entries = state.Store.From(string.CompareOrdinal(From, Key) > 0 ? From : Key)
+            .TakeWhile(entry => entry.Key.StartsWith(Key, StringComparison.Ordinal));
         entries = Kind == ReadKind.Keys ? entries.Select(static entry => new StoredEntry(entry.Key, default, default, entry.Version)) : entries;
         return answer with { Entries = TakePage(entries, StoreEntries.SizeOf, out var next), Next = next is null ? null : this with { From = next.Key } };
     }

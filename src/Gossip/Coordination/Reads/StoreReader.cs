@@ -1,6 +1,6 @@
 namespace Gossip.Coordination;
 
-/// <summary>Finds the changes of the store that a watcher has not seen yet. It keeps the keys and versions of its prefix, to find the differences after a gap.</summary>
+/// <summary>Finds the changes of the store that a watcher has not seen yet. It keeps the versions of its keys, to find the differences after a gap.</summary>
 /// <param name="prefix">The prefix of the keys to watch.</param>
 /// <param name="position">The version up to which the watcher has seen all changes; 0 for a new watch.</param>
 internal sealed class StoreReader(string prefix, long position)

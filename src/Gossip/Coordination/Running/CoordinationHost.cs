@@ -60,8 +60,8 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs <see cref="ICoordination.WatchAsync"/> until the node stops. The watch survives the loss of a majority, a change of coordinator, and the replacement
-    /// of the register, because each answer comes from an ordinary read. Notifications and the answers to renewals only tell it when to read.
+    /// Runs <see cref="ICoordination.WatchAsync"/> until the node stops. Each answer comes from an ordinary read, and notifications only say when to read.
+    /// So the watch survives the loss of a majority, a change of coordinator, and the replacement of the register.
     /// </summary>
     public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

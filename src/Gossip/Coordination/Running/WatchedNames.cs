@@ -4,7 +4,7 @@ using Gossip.Registers;
 
 namespace Gossip.Coordination;
 
-/// <summary>Counts what the watches of this node follow, and announces it to the <see cref="WatchFilter"/> of each voter, any of which may coordinate.</summary>
+/// <summary>Counts what the watches of this node follow, and announces it to the <see cref="WatchFilter"/> of each voter.</summary>
 internal sealed class WatchedNames(AgreementHost register)
 {
     private ImmutableDictionary<WatchedName, int> _counts = ImmutableDictionary<WatchedName, int>.Empty;

@@ -116,7 +116,7 @@ public interface IGossipStore
     /// </remarks>
     /// <param name="prefix">The key prefix, such as <c>config/</c>. Default: empty, for all entries.</param>
     /// <param name="after">
-    /// The <see cref="StoreChange.Position"/> from which to resume an earlier watch. If the store has dropped changes of the prefix since then, the watch cannot
+    /// The <see cref="StoreChange.Position"/> from which to resume an earlier watch. If the store has dropped later changes of the prefix, the watch cannot
     /// replay them. It then returns all current entries, and sets <see cref="StoreChange.HasGap"/> on the first. Default: 0, to begin with the current entries.
     /// </param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
