@@ -1,4 +1,3 @@
-using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 using static Gossip.Tests.Coordination.BackupFormatTests;

@@ -48,7 +48,10 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
                 (lastKey, count, size) = (entry.Key, count + 1, size + entry.Size);
             }
 
-            await (onBlock?.Invoke(block.Entries) ?? default).ConfigureAwait(false);
+            if (onBlock is not null)
+            {
+                await onBlock(block.Entries).ConfigureAwait(false);
+            }
         }
     }
 
@@ -104,6 +107,9 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
         }
 
         _hash.AppendData(bytes.Span);
-        await (copy?.WriteAsync(bytes, cancellationToken) ?? default).ConfigureAwait(false);
+        if (copy is not null)
+        {
+            await copy.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
     }
 }
