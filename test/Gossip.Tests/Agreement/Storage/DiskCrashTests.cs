@@ -53,6 +53,24 @@ public sealed class DiskCrashTests
         }
     }
 
+    [Theory]
+    [InlineData(1)] // the name of the checkpoint
+    [InlineData(2)] // the list, which has been renamed and names the checkpoint
+    public async Task Crash_between_a_failed_checkpoint_and_its_retry_loses_nothing(int failingDirectoryFlush)
+    {
+        await using var voter = new StoredVoter();
+        await voter.OpenAsync();
+        await voter.InstallAsync(StoredVoter.Large(20));
+        await voter.WriteUntilCheckpointAsync();
+        await voter.WriteAsync();
+        var count = 0;
+        voter.BeforeStep = step => _ = step == DiskStep.FlushDirectory && ++count == failingDirectoryFlush ? throw new IOException("planted") : 0;
+        voter.RunCheckpoint();
+
+        Assert.Equal((1, failingDirectoryFlush == 2), (voter.BackgroundFailures, voter.Files().Contains("checkpoint-2")));
+        Assert.Equal(StoredVoter.Describe(voter.Acknowledged), await voter.OpenAsync());
+    }
+
     private static async Task LiveAsync(StoredVoter voter)
     {
         await voter.OpenAsync();
