@@ -13,6 +13,9 @@ internal sealed class StoreWriter : IAsyncDisposable
     /// <summary>The largest number of replies that can wait for the disk. Further requests are ignored, as if the network had lost them.</summary>
     private const int MaxWaiting = 4096;
 
+    /// <summary>The same limit for the size of the waiting batches, in bytes.</summary>
+    private const long MaxWaitingBytes = 64 * 1024 * 1024;
+
     /// <summary>How long shutdown waits for a last checkpoint, and then for a write in progress. A disk that hangs must not block the shutdown.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
@@ -34,6 +37,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     private readonly CancellationTokenSource _closing = new();
     private Task _run = Task.CompletedTask;
     private int _waiting;
+    private long _waitingBytes;
     private volatile bool _areRepliesStopped;
 
     /// <param name="store">The store for the records.</param>
@@ -47,7 +51,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     }
 
     /// <summary>Whether so many replies wait for the disk that the acceptor should get no further requests.</summary>
-    public bool IsFull => Volatile.Read(ref _waiting) >= MaxWaiting;
+    public bool IsFull => Volatile.Read(ref _waiting) >= MaxWaiting || Volatile.Read(ref _waitingBytes) >= MaxWaitingBytes;
 
     /// <summary>
     /// Writes a record, if there is one. Calls <paramref name="onDurable"/> once that record and all earlier ones are durable. Must not be called concurrently.
@@ -97,6 +101,7 @@ internal sealed class StoreWriter : IAsyncDisposable
 
     private void Enqueue(Write write)
     {
+        Interlocked.Add(ref _waitingBytes, SizeOf(write));
         _queue.Enqueue(write);
         if (Interlocked.Increment(ref _waiting) == 1)
         {
@@ -129,9 +134,13 @@ internal sealed class StoreWriter : IAsyncDisposable
                     _onConditionChanged(new DiskCondition(e, IsPermanent: true));
                 }
             }
+
+            Interlocked.Add(ref _waitingBytes, -batch.Sum(SizeOf));
         }
         while (Interlocked.Add(ref _waiting, -batch.Count) > 0);
     }
+
+    private static long SizeOf(Write write) => (write.Record as AcceptRecord)?.Delta.Batches.Sum(static batch => batch.Encoded.Length) ?? 0;
 
     private async ValueTask WriteBatchAsync(List<Write> batch)
     {

@@ -148,6 +148,9 @@ internal sealed class Acceptor(AcceptorId self)
         return record;
     }
 
+    /// <summary>Drops the value of a change of the voters that did not happen.</summary>
+    public void DropStaged() => (Staged, StagedBallot) = (null, Ballot.None);
+
     /// <summary>Creates one record with the whole durable state.</summary>
     public CheckpointRecord CreateCheckpoint() =>
         new(_bootstrapList, _bootstrapVoterId, AcceptedBallot, PromisedBallot, Value, PreviousValue, PreviousBallot, FollowedRegister);

@@ -264,6 +264,10 @@ internal sealed class Proposer
             _state.StopProposing();
             (_state.Value, _state.Chosen) = (null, null);
             _rounds.Forget();
+        }
+
+        if (_state.Phase == ProposerPhase.Idle)
+        {
             _preparation.Forget();
         }
     }

@@ -14,6 +14,8 @@ internal sealed class LastVotes(TimeSpan retention)
     /// <summary>The states that this node accepted last from other coordinators. The previous coordinator, if it is gone, has one of them.</summary>
     private readonly Queue<Vote> _followed = [];
 
+    public bool HasUnconfirmed => _trails.Values.Any(static trail => trail.Until != long.MaxValue);
+
     /// <summary>Handles a value that this node's acceptor has accepted.</summary>
     /// <param name="now">The time.</param>
     /// <param name="ballot">The ballot of the value.</param>
@@ -34,14 +36,10 @@ internal sealed class LastVotes(TimeSpan retention)
         {
             if (!_trails.TryGetValue(voter, out var trail))
             {
-                trail = _trails[voter] = new Trail([.. _followed]) { HeardAt = now };
+                trail = _trails[voter] = new Trail([.. _followed]);
             }
 
-            if (now - trail.HeardAt >= retention.Ticks)
-            {
-                trail.Votes.Clear();
-            }
-
+            trail.Until = Math.Min(trail.Until, now + retention.Ticks);
             if (trail.Votes.Count < MaxStates)
             {
                 trail.Votes.Add(vote);
@@ -59,8 +57,16 @@ internal sealed class LastVotes(TimeSpan retention)
     {
         if (_trails.TryGetValue(vote.From, out var trail))
         {
-            trail.HeardAt = now;
+            trail.Until = trail.Votes.Exists(later => later.Ballot > vote.Ballot) ? now + retention.Ticks : long.MaxValue;
             trail.Votes.RemoveAll(earlier => earlier.Ballot < vote.Ballot);
+        }
+    }
+
+    public void Expire(long now)
+    {
+        foreach (var (voter, _) in _trails.Where(trail => trail.Value.Until <= now))
+        {
+            _trails.Remove(voter);
         }
     }
 
@@ -71,6 +77,7 @@ internal sealed class LastVotes(TimeSpan retention)
 
     private sealed record Trail(List<Vote> Votes)
     {
-        public long HeardAt { get; set; }
+        /// <summary>The time at which the states are dropped. There is none while the voter has confirmed them all.</summary>
+        public long Until { get; set; } = long.MaxValue;
     }
 }

@@ -26,8 +26,10 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     /// <summary>Keeps a message in place of the sender's last one of that kind, unless the state of that one is being fetched.</summary>
     public void Hold(long now, NodeInstance from, object message, Position position)
     {
-        _waiting.RemoveAll(held =>
-            held.From.Id == from.Id && held.Message.GetType() == message.GetType() && (held.Position == position || held.Position != _download?.Target));
+        // Until its first chunk, the sender may still choose the state of any of its latest messages.
+        var isOpen = _download is { Bytes: 0 } && _download.Sender == from.Id && _waiting.Count < MaxWaiting / 2;
+        _waiting.RemoveAll(held => held.From.Id == from.Id && held.Message.GetType() == message.GetType()
+            && (held.Position == position || (held.Position != _download?.Target && !isOpen)));
         if (_waiting.Count < MaxWaiting)
         {
             _waiting.Add((from, message, position, now));
@@ -112,7 +114,8 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
         _download = null;
         Fetched.Add(download.Target, state, now + _timing.Retention.Ticks);
         var ready = _waiting.FindAll(held => held.Position == download.Target);
-        _waiting.RemoveAll(held => held.Position == download.Target || held.Position == download.Requested);
+        _waiting.RemoveAll(held => held.Position == download.Target || held.Position == download.Requested
+            || ready.Exists(later => later.From == held.From && later.Since > held.Since && later.Message.GetType() == held.Message.GetType()));
         return ready.ConvertAll(held => (held.From, WholeValue.WithState(held.Message, state)));
     }
 

@@ -22,6 +22,7 @@ internal sealed class StateTransfer
     private readonly StateReceiver _receiver;
     private readonly LastVotes _votes;
     private RegisterValue? _accepted;
+    private (RegisterValue? Value, long Until) _staged;
     private long _cleanUpAt = long.MaxValue;
 
     public StateTransfer(AgreementContext context)
@@ -162,8 +163,16 @@ internal sealed class StateTransfer
     /// <summary>Drops the states that no transfer has needed for a while, so that an idle node holds only its current one.</summary>
     private void CleanUp(long now)
     {
+        var staged = _context.Acceptor.Staged is { State.IsLarge: true } large ? large : null;
+        _staged = ReferenceEquals(staged, _staged.Value) ? _staged : (staged, now + _timing.VoterRetention.Ticks);
         if (now >= _cleanUpAt)
         {
+            if (staged is not null && now >= _staged.Until)
+            {
+                _context.Acceptor.DropStaged();
+            }
+
+            _votes.Expire(now);
             _recent.Expire(now);
             _receiver.Fetched.Expire(now);
             foreach (var (node, _) in _senders.Where(sender => sender.Value.Until <= now))
@@ -174,7 +183,8 @@ internal sealed class StateTransfer
             _cleanUpAt = long.MaxValue;
         }
 
-        if (_cleanUpAt == long.MaxValue && (_senders.Count > 0 || !_recent.IsEmpty || !_receiver.Fetched.IsEmpty))
+        if (_cleanUpAt == long.MaxValue && (_senders.Count > 0 || !_recent.IsEmpty || !_receiver.Fetched.IsEmpty || staged is not null
+            || (_accepted is { State.IsLarge: true } && _votes.HasUnconfirmed)))
         {
             _cleanUpAt = now + _timing.Patience.Ticks;
         }

@@ -15,6 +15,6 @@ internal sealed record TransferTiming
     /// <summary>How long an interrupted transfer can be resumed, and how long states are kept that only a transfer needs.</summary>
     public TimeSpan Retention { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long the coordinator keeps the state of a silent voter. In the worst case, that doubles its memory.</summary>
+    /// <summary>How long the coordinator keeps the state of a silent voter, and a candidate the state that it was sent to become a voter.</summary>
     public TimeSpan VoterRetention { get; init; } = TimeSpan.FromMinutes(2);
 }
