@@ -154,7 +154,8 @@ internal sealed record CoordinationState : IRegisterState
         return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after.TrimChangeLog();
     }
 
-    private CoordinationState StartAtVersion(long floor) => this with { Version = floor, Store = Store with { Log = new ChangeLog(floor, [], 0) } };
+    private CoordinationState StartAtVersion(long floor) =>
+        this with { Version = floor, Store = Store with { Log = new ChangeLog(floor, [], 0, turnover: Store.Log.Turnover) } };
 
     private (CoordinationState After, CoordinationResult Result) WithResult(CoordinationOutcome outcome = CoordinationOutcome.Done, long number = 0) =>
         (this, new CoordinationResult(outcome, Version, number));

@@ -22,6 +22,9 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
     private ShareSizes _before;
     private ShareSizes _after;
 
+    /// <summary>The most by which each share grows on the way. An entry that shrinks makes room only when its turn comes.</summary>
+    private ShareSizes _growth;
+
     public int Count { get; private set; }
 
     public long Size { get; private set; }
@@ -51,6 +54,8 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
         _versions.Enqueue(existing is null ? Absent : isSame && existing.Version > backup.Version ? Restored : existing.Version);
         (Count, Size, _largestValue) = (Count + 1, Size + entry.Size, Math.Max(_largestValue, entry.Value.Length));
         _after = Add(existing is null ? _after : Add(_after, existing, sign: -1), entry.ToStored());
+        var share = ShareKinds.Of(entry.ToStored());
+        _growth = _growth.Add(share, Math.Max(0, _after.SizeOf(share) - _before.SizeOf(share) - _growth.SizeOf(share)));
     }
 
     /// <summary>Checks that the planned entries fit, and makes the store large if they need that.</summary>
@@ -62,7 +67,8 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
             // The rest of the store counts too.
         }
 
-        if (_after.FindExcess(_before) is { } excess)
+        var peak = Enum.GetValues<ShareKind>().Aggregate(_before, (sizes, share) => sizes.Add(share, _growth.SizeOf(share)));
+        if (peak.FindExcess(_before) is { } excess)
         {
             throw new CoordinationLimitException(
                 $"After the import, the size in bytes of the store's share '{excess.Kind.Name()}'", excess.Size, excess.Limit, excess.Kind.Remedy());
@@ -70,7 +76,7 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
 
         var (subject, size, limit) = _largestValue > CoordinationLimits.SmallValueBytes
             ? ("After the import, the size in bytes of the largest value", _largestValue, CoordinationLimits.SmallValueBytes)
-            : ("After the import, the size of the store in bytes", _after.Entries, Math.Max(_before.Entries, CoordinationLimits.SmallStoreBytes));
+            : ("After the import, the size of the store in bytes", peak.Entries, Math.Max(_before.Entries, CoordinationLimits.SmallStoreBytes));
         if (size > limit)
         {
             await coordination.EnlargeAsync(obstacle => new(subject, size, limit, obstacle), cancellationToken).ConfigureAwait(false);

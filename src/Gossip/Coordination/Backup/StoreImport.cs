@@ -40,7 +40,7 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
             await plan.MakeRoomAsync(coordination, cancellationToken).ConfigureAwait(false);
         }
 
-        await RaiseVersionAsync(coordination, backup.Version).ConfigureAwait(false);
+        await RaiseVersionAsync(coordination, backup).ConfigureAwait(false);
         await WriteAllAsync(() => ReadAgainAsync(file, start, backup, entries => WriteAsync(plan, entries))).ConfigureAwait(false);
         var prefix = backup.Prefix.StartsWith(options.Prefix, StringComparison.Ordinal) ? backup.Prefix : options.Prefix;
         return backup with { Prefix = prefix, Count = plan.Count, Size = plan.Size };
@@ -70,14 +70,15 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
         }
     }
 
-    private async Task RaiseVersionAsync(ICoordination coordination, long above)
+    private async Task RaiseVersionAsync(ICoordination coordination, StoreBackup backup)
     {
         // An older coordinator cannot raise the version. An empty write shows whether it must: that write starts a new store at the current time.
-        if (!await coordination.TryRaiseVersionAsync(above, cancellationToken).ConfigureAwait(false)
-            && (await coordination.WriteAsync(new WriteStore([], []), cancellationToken).ConfigureAwait(false)).Version <= above)
+        // A backup without entries has no other purpose than to raise the version to the clock.
+        if (!await coordination.TryRaiseVersionAsync(backup.Version, cancellationToken).ConfigureAwait(false) && (backup.Count == 0
+            || (await coordination.WriteAsync(new WriteStore([], []), cancellationToken).ConfigureAwait(false)).Version <= backup.Version))
         {
             throw new CoordinationUnavailableException(
-                "The store's version is not above that of the backup, and the nodes that keep the store (the voters) cannot raise it. Nothing was imported. "
+                "The store's version must be raised, and the nodes that keep the store (the voters) cannot do that. Nothing was imported. "
                 + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
         }
     }

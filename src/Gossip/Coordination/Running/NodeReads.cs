@@ -60,7 +60,7 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
             for (var delay = RepeatDelay; !page.IsCompleted; delay *= 2)
             {
                 var remaining = timeout - node.TimeProvider.Since(startedAt);
-                if (remaining <= TimeSpan.Zero || node.View.Find(question.Source) is not { IsPresent: true })
+                if (remaining <= TimeSpan.Zero || (delay > RepeatDelay && node.View.Find(question.Source) is not { IsPresent: true }))
                 {
                     break;
                 }

@@ -14,6 +14,11 @@ internal sealed class SmallStoreEviction(CoordinationSource source)
     /// <summary>Call this before each write to the cache. Returns the number of evicted entries.</summary>
     public async ValueTask<int> MakeRoomAsync(int bytes, CancellationToken cancellationToken)
     {
+        if (bytes > CoordinationLimits.SmallValueBytes + CoordinationLimits.MaxNameBytes + CoordinationLimits.Overhead)
+        {
+            return 0; // a small store refuses the value, whatever is evicted
+        }
+
         if (Interlocked.Add(ref _written, bytes) < CheckBytes || Interlocked.Exchange(ref _written, 0) < CheckBytes
             || await source(cancellationToken).ConfigureAwait(false) is not { IsHeldSmall: true } coordination)
         {
