@@ -177,6 +177,23 @@ public sealed class StoreBackupTests
     }
 
     [Fact]
+    public async Task Import_that_fits_only_after_its_last_entry_is_refused_at_once()
+    {
+        _newCluster.IsHeldSmall = true;
+        const int Count = 30, Size = 60_000;
+        for (var i = 0; i < Count; i++)
+        {
+            await _new.Store.SetAsync($"z/{i}", new byte[Size], Token);
+            await _old.Store.CommitAsync(changes => changes.Set($"a/{i}", new byte[Size]).Set($"z/{i}", "small"), Token);
+        }
+
+        var (file, before) = (await ExportAsync(), _newCluster.State);
+
+        await Assert.ThrowsAsync<CoordinationLimitException>(() => ImportAsync(file, new() { Overwrite = true }));
+        Assert.Same(before, _newCluster.State);
+    }
+
+    [Fact]
     public async Task Key_with_another_value_is_replaced_only_on_request()
     {
         await FillAsync();

@@ -131,6 +131,18 @@ public sealed class StoreCacheTests
     }
 
     [Fact]
+    public async Task Value_that_a_small_store_refuses_evicts_nothing()
+    {
+        _cluster.IsHeldSmall = true;
+        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
+        await cache.SetAsync("session", [1], new(), Token);
+
+        await Assert.ThrowsAsync<CoordinationLimitException>(() => cache.SetAsync("large", new byte[2_500_000], new(), Token));
+
+        Assert.Equal([1], await cache.GetAsync("session", Token));
+    }
+
+    [Fact]
     public async Task Null_key_is_refused()
     {
         var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
