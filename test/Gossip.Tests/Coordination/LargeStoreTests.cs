@@ -1,6 +1,5 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
-using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 

@@ -264,6 +264,7 @@ internal sealed class Proposer
             _state.StopProposing();
             (_state.Value, _state.Chosen) = (null, null);
             _rounds.Forget();
+            _maintenance?.OnReplaced();
         }
 
         if (_state.Phase == ProposerPhase.Idle)

@@ -20,6 +20,11 @@ internal interface IRegisterMaintenance
     /// <param name="note">The note of the latest round, or null if it is not known.</param>
     void OnBecameCoordinator(long now, RoundNote? note);
 
+    /// <summary>Called when another coordinator has replaced this one, so that no large state stays in memory.</summary>
+    void OnReplaced()
+    {
+    }
+
     /// <summary>Creates the body of the <see cref="RoundNote"/> for the round that is starting, or returns an empty buffer.</summary>
     ReadOnlyMemory<byte> CreateNote(long now);
 

@@ -119,6 +119,8 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
         }
     }
 
+    public void OnReplaced() => (_chosen, _pendingNotifications) = (null, null);
+
     public ReadOnlyMemory<byte> CreateNote(long now) => _isIdle ? default : new TimersNote(
         TimeSpan.FromTicks(now + _clockOffset),
         TimeSpan.FromTicks(_isPaused ? _counted - _pausedSince : 0),
