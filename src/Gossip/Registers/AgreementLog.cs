@@ -179,6 +179,6 @@ internal static partial class AgreementLog
         84, LogLevel.Information, "This node switched to the {Register} that the other members use, because its previous one has no majority: {Text}.")]
     public static partial void Adopted(ILogger logger, string register, string text);
 
-    [LoggerMessage(98, LogLevel.Information, "This node has fetched a whole copy of the {Register}: {Text}.")]
+    [LoggerMessage(79, LogLevel.Information, "This node has fetched a whole copy of the {Register}: {Text}.")]
     public static partial void Transferred(ILogger logger, string register, string text);
 }

@@ -119,7 +119,7 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
         }
     }
 
-    public void OnReplaced() => (_chosen, _pendingNotifications) = (null, null);
+    public void OnReplaced() => (_chosen, _notified) = (null, null);
 
     public ReadOnlyMemory<byte> CreateNote(long now) => _isIdle ? default : new TimersNote(
         TimeSpan.FromTicks(now + _clockOffset),
