@@ -25,7 +25,7 @@ internal static class SubscriptionPacker
     private static readonly ZLibCompressionOptions Thorough = new() { CompressionLevel = 9 };
     private static readonly ZLibCompressionOptions Quick = new() { CompressionLevel = 2 };
 
-    /// <summary>What Orleans writes around the names and ids of a producer and a subscriber. Stored values refer to these bytes, so they never change.</summary>
+    /// <summary>What Orleans writes around the names and ids of a producer and a subscriber. Stored values refer to it, so it never changes.</summary>
     private static readonly byte[] Common =
     [
         .. "sys.client127.0.0.1:11111@0000000"u8,

@@ -2,9 +2,9 @@ using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Messaging;
 using Gossip.Operations;
+using Gossip.Registers;
 using Gossip.Security;
 using Gossip.Topics;
-using Gossip.Registers;
 using Gossip.Wire;
 using Xunit;
 
@@ -92,6 +92,41 @@ public class WireDocumentTests
             ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             .. Messaging.ClientFanOutTests.Samples(),
+            .. LargeStoreBodies(node),
+        ];
+    }
+
+    /// <summary>The messages that read a store by key, and those that move it in chunks.</summary>
+    private static IEnumerable<(string Message, byte[] Bytes)> LargeStoreBodies(NodeId node)
+    {
+        var (id, position, bytes) = (Guid.AllBitsSet, new Position(1, default), new byte[1]);
+        var (register, acceptor, change) = (new RegisterId(id, 1), new AcceptorId(node, id), new Change(new(new(node, 1), 1), 1, default));
+        var (questions, findings) = (new Questions([new(bytes)]), new Findings([new(bytes)], id, 1, 1, IsSealed: true));
+        var question = new ReadQuestion(ReadKind.Holders, "a") { From = "b", Number = 1, Register = id, WantsKeys = true, Snapshot = 1 };
+        var answer = new ReadAnswer(1, new(1), id)
+        {
+            Entries = [new("a", PayloadKind.Text, bytes, 1)],
+            Changes = [new(1, "a", null)],
+            Holders = [new("a", new(node, 1), "b", 1, true)],
+            ReplacesChanges = true,
+            Next = question,
+        };
+        AcceptorRequest[] requests = [new FetchChunk(position, [position], 1), new Inquiry(bytes), new Query(position, WantsDelta: true, questions)];
+        AcceptorReply[] replies =
+        [
+            new StateChunk(position, position, 1, bytes, EndsPiece: true),
+            new InquiryReply(bytes),
+            new Report(Ballot.None, position, null) { IsCatchingUp = true, Findings = findings },
+        ];
+        return
+        [
+            .. requests.Select(request => ("AcceptorRequest", AgreementFormat.Encode(request with { Register = register, To = acceptor, Tag = 1 }))),
+            .. replies.Select(reply => ("AcceptorReply", AgreementFormat.Encode(reply with { From = acceptor, Tag = 1 }))),
+            ("Proposal", ProposalFormat.Encode(new Proposal(change, new(1), TakeOver: false, position, Questions: questions))),
+            ("ProposalAnswer", ProposalFormat.Encode(new ProposalAnswer(change.Id, Verdict.Decided) { Findings = findings, Height = 1 })),
+            ("CoordinationInquiry", new CoordinationInquiry(question, [new("a", IsLock: true)]).Encode()),
+            ("ReadAnswer", answer.Encode()),
+            ("ReplicaNote", WireEncoding.Encode(new ReplicaNote("a", HasTable: true, 1, 1, IsVoter: true, "b"), ReplicaNote.Write)),
         ];
     }
 

@@ -177,6 +177,10 @@ public static class GossipStoreExtensions
     public static IAsyncEnumerable<StoreChange> WatchAsync(this IGossipStore store, string prefix, CancellationToken cancellationToken) =>
         store.WatchAsync(prefix, after: 0, cancellationToken);
 
+    /// <inheritdoc cref="IGossipStore.ImportAsync"/>
+    public static Task<StoreBackup> ImportAsync(this IGossipStore store, Stream source, CancellationToken cancellationToken) =>
+        store.ImportAsync(source, options: null, cancellationToken);
+
     /// <summary>Writes a backup to a file. The file gets its name only when it is complete and on the disk, and then replaces any file of that name.</summary>
     /// <param name="store">The store.</param>
     /// <param name="path">The file. Its directory must exist. Except on Windows, only its owner can read it.</param>
