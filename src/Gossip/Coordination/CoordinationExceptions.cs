@@ -21,10 +21,10 @@ public sealed class LockLostException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public LockLostException(string name, string reason)
-        : base($"The lock '{name}' is lost: {reason} Acquire it again and repeat the work.") => Name = name;
+        : base($"The lock '{name}' is lost: {reason} Acquire it again and repeat the work.") => Data[nameof(Name)] = name;
 
     /// <summary>The name of the lock.</summary>
-    public string Name { get; }
+    public string Name => Data[nameof(Name)] as string ?? "";
 }
 
 /// <summary>Thrown when other requests for the same lock specify a different number of permits (<see cref="LockOptions.Permits"/>).</summary>

@@ -83,6 +83,17 @@ public sealed class GossipExceptionCodecTests(GossipExceptionCodecTests.Silo sil
     }
 
     [Fact]
+    public void Caller_learns_the_kind_of_failure_and_the_lost_lock()
+    {
+        var serializer = silo.Service<Serializer>();
+        T Send<T>(T error) => serializer.Deserialize<T>(serializer.SerializeToArray(error))!;
+
+        Assert.Equal(StoreBackupFailure.KeyExists, Send(new StoreBackupException(StoreBackupFailure.KeyExists, "")).Failure);
+        Assert.Equal(TableStoreFailure.InUse, Send(new TableStoreException(TableStoreFailure.InUse, "")).Failure);
+        Assert.Equal("report", Send(new LockLostException("report", "")).Name);
+    }
+
+    [Fact]
     public async Task State_that_is_too_large_fails_the_call_with_the_limit()
     {
         var error = await Assert.ThrowsAsync<OrleansException>(Grain.WriteLargeStateAsync);

@@ -8,10 +8,10 @@ public sealed class TableStoreException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableStoreException(TableStoreFailure failure, string message, Exception? innerException = null)
-        : base(message, innerException) => Failure = failure;
+        : base(message, innerException) => Data[nameof(Failure)] = (int)failure;
 
     /// <summary>Gets the reason for the failure. The exception's message explains it and names the remedy.</summary>
-    public TableStoreFailure Failure { get; }
+    public TableStoreFailure Failure => (TableStoreFailure)(Data[nameof(Failure)] as int? ?? 0); // Orleans passes Data to a grain's caller, but no fields
 }
 
 /// <summary>The reasons why the data directory of a table cannot be used.</summary>

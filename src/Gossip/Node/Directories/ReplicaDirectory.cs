@@ -26,9 +26,12 @@ internal sealed record ReplicaDirectory(
 
     public bool HasTable => HasStore && (Note ?? ReplicaNote.Assumed).HasTable;
 
-    /// <summary>Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank.</summary>
+    /// <summary>
+    /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A store without a note, as earlier releases
+    /// leave it, may be one of them.
+    /// </summary>
     public (bool IsUsable, bool HasTable, long Successions, long Epoch, bool IsVoter) Rank =>
-        (Identity is { IsOutdated: false }, HasTable, Note?.Successions ?? 0, Note?.Epoch ?? 0, (Note ?? ReplicaNote.Assumed).IsVoter);
+        (Identity is { IsOutdated: false }, HasTable, Note?.Successions ?? long.MaxValue, Note?.Epoch ?? 0, (Note ?? ReplicaNote.Assumed).IsVoter);
 
     public static ReplicaDirectory At(string root, int number) =>
         new(number == 1 ? root : System.IO.Path.Combine(root, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number}")), number);

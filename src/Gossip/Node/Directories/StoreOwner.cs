@@ -35,6 +35,12 @@ internal static class StoreOwner
         foreach (var directory in existing.Where(static directory => directory.IsInUse))
         {
             CheckCluster(options, directory, mayRename: false);
+            if (directory is { HasStore: true, Note: null })
+            {
+                // An earlier release does not say whose directory it is, so this may be its node's restart. After a rollback, it would not find the vote.
+                throw DirectoryLock.InUse(directory.Path);
+            }
+
             if (directory.HasTable && options.GuessesSeeds() && (options.BindAddress is not null || options.WebOnly))
             {
                 throw new TableStoreException(

@@ -1,3 +1,4 @@
+using Gossip.Agreement;
 using Gossip.Node;
 using Gossip.Testing;
 using Gossip.Tests.Security;
@@ -88,6 +89,18 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         File.Copy(Path.Combine(Root, "identity"), Path.Combine(earlier, "identity"));
 
         Assert.True(Assert.Single(ReplicaDirectory.List(earlier)) is { Note: null, HasTable: true, IsInUse: false });
+    }
+
+    [Fact]
+    public void Directory_of_an_earlier_release_is_taken_first_and_gets_no_sibling_while_it_runs()
+    {
+        var identity = new StoreIdentity(StoreIdentity.SmallVersion, Guid.NewGuid(), new NodeId(1), OpenCount: 1, IsOutdated: false, Guid.NewGuid(), null);
+        var earlier = new ReplicaDirectory("root", 1, Identity: identity);
+        var standby = new ReplicaDirectory("root/replica-2", 2, Identity: identity, Note: new ReplicaNote("", HasTable: true, 0, Epoch: 1, IsVoter: false, ""));
+
+        Assert.Same(earlier, StoreOwner.Choose(new GossipOptions(), "root", [earlier, standby]));
+        var error = Assert.Throws<TableStoreException>(() => StoreOwner.Choose(new GossipOptions(), "root", [earlier with { IsInUse = true }]));
+        Assert.Equal(TableStoreFailure.InUse, error.Failure);
     }
 
     [Fact]
