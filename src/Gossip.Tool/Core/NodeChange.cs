@@ -14,7 +14,7 @@ internal static class NodeChange
 
         var id = name is null ? node.Id : call.FindMember(node, name).Id;
         await node.UpdateAsync(id, change, call.Token);
-        call.Output.Line(new { Node = id }, "changed");
+        call.Output.Line(new NodeResult(id), "changed");
         return ExitCode.Success;
     }
 }

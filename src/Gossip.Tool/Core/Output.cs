@@ -1,6 +1,3 @@
-using System.Text.Encodings.Web;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Gossip.Primitives;
 
 namespace Gossip.Tool;
@@ -13,13 +10,6 @@ internal sealed class Output(Terminal terminal, bool isJson)
 {
     private const string ClearScreen = "\e[H\e[J";
 
-    private static readonly JsonSerializerOptions JsonOptions = new(JsonSerializerDefaults.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        Encoder = JavaScriptEncoder.Default, // escapes every character that a terminal could treat as a control code
-        Converters = { new JsonStringEnumConverter(), new GossipJsonConverter() },
-    };
-
     private bool _hasDrawn;
 
     /// <summary>Whether results are written as JSON. Commands in <c>gossip shell</c> inherit this from the shell.</summary>
@@ -30,7 +20,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
     {
         if (isJson)
         {
-            terminal.Output.WriteLine(JsonSerializer.Serialize(items, JsonOptions));
+            terminal.Output.WriteLine($"[{string.Join(',', items.Select(ToolJson.Write))}]");
         }
         else
         {
@@ -68,7 +58,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
     /// <summary>Writes one result: a line of text, or a line of JSON.</summary>
     public void Line<T>(T result, string text)
     {
-        terminal.Output.WriteLine(isJson ? JsonSerializer.Serialize(result, JsonOptions) : UntrustedText.Clean(text, int.MaxValue));
+        terminal.Output.WriteLine(isJson ? ToolJson.Write(result) : UntrustedText.Clean(text, int.MaxValue));
         terminal.Output.Flush();
     }
 

@@ -51,7 +51,7 @@ internal sealed class AgentVerb
                 pattern, (context, token) => HandleThrottledAsync(call, command, semaphore, context, token), cancellationToken: call.Token);
         }
 
-        call.Output.Line(new { Node = node.Id, node.View.Local.Address }, $"Node {node.Id.DisplayName} runs at {node.View.Local.Address}. Ctrl+C stops it.");
+        call.Output.Line(new AgentStarted(node.Id, node.View.Local.Address), $"Node {node.Id.DisplayName} runs at {node.View.Local.Address}. Ctrl+C stops it.");
         if (call.Get(_onChange) is { } changeCommand)
         {
             await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
@@ -125,7 +125,7 @@ internal sealed class AgentVerb
             ("GOSSIP_TOPIC", SanitizeForShell(UntrustedText.Clean(context.Topic))));
         var (exitCode, output) = await ChildProcess.RunShellAsync(command, Content.ToDisplayText(context.Payload), variables, cancellationToken);
         call.Output.Line(
-            new { Time = context.Created, From = context.Sender.Id, context.Type, context.Topic, Command = command, ExitCode = exitCode, Output = output },
+            new AgentCommandEnded(context.Created, context.Sender.Id, context.Type, context.Topic, command, exitCode, output),
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));

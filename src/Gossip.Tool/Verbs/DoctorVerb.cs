@@ -18,7 +18,7 @@ internal static class DoctorVerb
     /// <summary>The number of timed-out UDP probes that still counts as normal, because any network loses a few datagrams.</summary>
     private const int ToleratedProbeTimeouts = 2;
 
-    private enum Verdict
+    internal enum Verdict
     {
         Good,
         Note,
@@ -220,5 +220,5 @@ internal static class DoctorVerb
         }
     }
 
-    private sealed record Finding(string Subject, Verdict Verdict, string Text);
+    internal sealed record Finding(string Subject, Verdict Verdict, string Text);
 }

@@ -39,7 +39,7 @@ internal static class KeysVerb
         Task<int> RunAsync(Call call)
         {
             var key = GossipKeys.Generate(call.Get(cipher));
-            call.Output.Line(new { Key = key, GossipKeys.Describe(key).Id }, key);
+            call.Output.Line(new GeneratedKey(key, GossipKeys.Describe(key).Id), key);
             return Task.FromResult(ExitCode.Success);
         }
     }
@@ -106,7 +106,7 @@ internal static class KeysVerb
         var result = await run(node.Keys);
         var members = result.Members.Skip(MemberHelpers.IsMember(node) ? 0 : 1); // the first is the tool's own node
         call.Output.Table(
-            [.. members.Select(static member => new { Node = member.Member.Id, member.Keys, Error = member.Error?.Message })],
+            [.. members.Select(static member => new NodeKeys(member.Member.Id, member.Keys, member.Error?.Message))],
             new("NODE", static member => member.Node.DisplayName),
             new("KEYS", static member => string.Join(' ', member.Keys.Select(static key => key.IsPrimary ? $"{key.Id}*" : key.Id))),
             new("FINGERPRINTS", static member => string.Join(' ', member.Keys.Select(static key => key.Fingerprint))),

@@ -50,7 +50,7 @@ internal static class LockVerb
             }
 
             call.Output.Line(
-                new { held.Name, held.Token },
+                new LockHeld(held.Name, held.Token),
                 string.Create(CultureInfo.InvariantCulture, $"{held.Name} is held, with token {held.Token}. Ctrl+C releases it."));
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(call.RunUntilCancelled(), held.Lost);
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation.Token).ContinueWith(static _ => { }, TaskScheduler.Default);

@@ -23,7 +23,7 @@ internal static class MetaVerb
         {
             var view = (await call.JoinAsync()).View;
             var found = view.WithMetadata(call.Get(key))
-                .Select(member => new { Node = member.Id, Value = member.Metadata[call.Get(key)], Changed = member.Metadata.GetTimestamp(call.Get(key))?.Time })
+                .Select(member => new NodeMetadata(member.Id, member.Metadata[call.Get(key)], member.Metadata.GetTimestamp(call.Get(key))?.Time))
                 .ToList();
             call.Output.Table(
                 found,

@@ -35,14 +35,14 @@ internal static class RequestVerb
                 {
                     replies++;
                     call.Output.Line(
-                        new { Node = result.Target.Id, Reply = Content.ToJsonValue(result.Reply) },
+                        new NodeReply(result.Target.Id, Content.ToJsonValue(result.Reply)),
                         $"{result.Target.Id.DisplayName}  {Content.ToDisplayText(result.Reply)}");
                 }
                 else
                 {
                     failures++;
                     call.Output.Line(
-                        new { Node = result.Target.Id, Error = result.Error!.Message }, $"{result.Target.Id.DisplayName}  failed: {result.Error.Message}");
+                        new NodeReply(result.Target.Id, Error: result.Error!.Message), $"{result.Target.Id.DisplayName}  failed: {result.Error.Message}");
                 }
             }
 

@@ -82,7 +82,7 @@ internal static class StoreVerb
         async Task<int> RunAsync(Call call)
         {
             var isDeleted = await (await call.JoinForTableAsync()).Store.DeleteAsync(call.Get(key), cancellationToken: call.Token);
-            call.Output.Line(new { Key = call.Get(key), Deleted = isDeleted }, isDeleted ? "deleted" : "no such key");
+            call.Output.Line(new KeyDeleted(call.Get(key), isDeleted), isDeleted ? "deleted" : "no such key");
             return isDeleted ? ExitCode.Success : ExitCode.Failed;
         }
     }
@@ -99,7 +99,7 @@ internal static class StoreVerb
         async Task<int> RunAsync(Call call)
         {
             var value = await (await call.JoinForTableAsync()).Store.IncrementAsync(call.Get(key), call.Get(amount), call.Token);
-            call.Output.Line(new { Key = call.Get(key), Value = value }, value.ToString(CultureInfo.InvariantCulture));
+            call.Output.Line(new KeyIncremented(call.Get(key), value), value.ToString(CultureInfo.InvariantCulture));
             return ExitCode.Success;
         }
     }
@@ -145,7 +145,7 @@ internal static class StoreVerb
 
     private static Argument<string> Prefix() => new("PREFIX") { Description = "The key prefix. Default: all keys", DefaultValueFactory = static _ => "" };
 
-    private sealed record Entry(string Key, long? Version, object? Value)
+    internal sealed record Entry(string Key, long? Version, object? Value)
     {
         public static Entry Of(StoreEntry entry) => new(entry.Key, entry.Version, Content.ToJsonValue(entry.Value));
     }

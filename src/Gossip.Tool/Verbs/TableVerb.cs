@@ -100,7 +100,7 @@ internal static class TableVerb
         {
             var table = await (await call.JoinForTableAsync()).Table.ReadAllAsync(call.Token);
             call.Output.Table(
-                [.. table.Rows.Select(static row => new { row.Key, row.Etag, row.IsTerminal, row.Heartbeat, Value = FormatValue(row.Value.Span) })],
+                [.. table.Rows.Select(static row => new PrintedRow(row.Key, row.Etag, row.IsTerminal, row.Heartbeat, FormatValue(row.Value.Span)))],
                 new("KEY", static row => row.Key),
                 new("HEARTBEAT", static row => row.Heartbeat?.ToString("u", CultureInfo.InvariantCulture)),
                 new("FINAL", static row => row.IsTerminal ? "yes" : ""),
@@ -138,7 +138,7 @@ internal static class TableVerb
             }
 
             await node.RemoveVoterAsync(removed, call.Token);
-            call.Output.Line(new { Node = removed }, $"Node {removed.DisplayName} is no longer a voter.");
+            call.Output.Line(new NodeResult(removed), $"Node {removed.DisplayName} is no longer a voter.");
             return ExitCode.Success;
         }
     }

@@ -25,7 +25,7 @@ internal static class TagsVerb
             call.Output.Table(
                 [.. view.Present.SelectMany(static member => member.Tags, static (member, tag) => (Tag: tag, member.Id))
                     .GroupBy(static pair => pair.Tag, static pair => pair.Id, StringComparer.Ordinal)
-                    .Select(static tag => new { Tag = tag.Key, Nodes = tag.ToList() })],
+                    .Select(static tag => new TaggedNodes(tag.Key, [.. tag]))],
                 new("TAG", static tag => tag.Tag),
                 new("NODES", static tag => string.Join(' ', tag.Nodes.Select(static id => id.DisplayName))));
             return ExitCode.Success;

@@ -77,9 +77,9 @@ internal static class TopVerb
     }
 
     /// <summary>A measurement of one member. <c>Activity</c> is null if the member did not answer.</summary>
-    private sealed record Sample(ClusterMember Member, NodeActivity? Activity, long Time, TimeSpan RoundTrip);
+    internal sealed record Sample(ClusterMember Member, NodeActivity? Activity, long Time, TimeSpan RoundTrip);
 
-    private sealed record Row(
+    internal sealed record Row(
         NodeId Node, string Address, MemberState State, double? Load, double? Received, double? Sent, double Milliseconds, NodeActivity? Activity, string Tags)
     {
         public static Row Of(Sample current, Sample? previous, string key)

@@ -32,17 +32,15 @@ internal static class WatchVerb
                     var isTransition = before is not null && after is not null && before.State != after.State;
                     var state = isTransition ? $"{before!.State} → {after!.State}" : $"{change.Member.State}";
                     call.Output.Line(
-                        new
-                        {
-                            Time = TimeProvider.System.GetUtcNow(),
+                        new MemberChanged(
+                            TimeProvider.System.GetUtcNow(),
                             change.Kind,
-                            Node = change.Member.Id,
+                            change.Member.Id,
                             change.Member.Name,
-                            Address = MemberHelpers.Address(change.Member),
-                            Before = before?.State,
-                            After = after?.State,
-                            Changes = differences,
-                        },
+                            MemberHelpers.Address(change.Member),
+                            before?.State,
+                            after?.State,
+                            differences),
                         $"{TimeProvider.System.GetLocalNow():T}  {change.Member.Id.DisplayName}  {change.Kind}  {state}  {string.Join(' ', differences)}");
                 }
             }
@@ -75,7 +73,7 @@ internal static class WatchVerb
         }
     }
 
-    private sealed record Difference(string Name, bool IsTag, string? Before, string? After)
+    internal sealed record Difference(string Name, bool IsTag, string? Before, string? After)
     {
         public override string ToString() => (After is null ? "-" : "+") + (IsTag || After is null ? Name : $"{Name}={After}");
     }
