@@ -5,11 +5,11 @@
 //   tables FOLDER             writes data directories of the table, as text
 //   packets TESTS.DLL         prints the golden packets of that version's own tests, as text
 //
-// With -p:Silo=true, from commit 09ecb2bd on:
+// With -p:Silo=true, from version 0.2 on:
 //
 //   fill DIRECTORY            fills a silo's new store, and prints its contents and its files, as text
 //   show DIRECTORY            prints the contents of a silo's store
-//   grow DIRECTORY            writes past the limit of commit 09ecb2bd
+//   grow DIRECTORY            writes past the limit of version 0.2
 
 using Gossip.Compatibility;
 

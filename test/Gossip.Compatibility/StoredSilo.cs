@@ -10,7 +10,7 @@ using Samples;
 
 namespace Gossip.Compatibility;
 
-/// <summary>A single silo with a data directory. It uses only the API of commit 09ecb2bd, so that each version can write a directory and read the other's.</summary>
+/// <summary>A single silo with a data directory. It uses only the API of version 0.2, so that each version can write a directory and read the other's.</summary>
 internal sealed class StoredSilo(IHost host) : IAsyncDisposable
 {
     /// <summary>The key of an entry that expires two seconds after the directory was saved.</summary>
@@ -101,7 +101,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         return [.. lines];
     }
 
-    /// <summary>Writes far more than commit 09ecb2bd has room for, in values that it would allow.</summary>
+    /// <summary>Writes far more than version 0.2 has room for, in values that it would allow.</summary>
     public async Task GrowAsync()
     {
         for (var i = 0; i < 120; i++)

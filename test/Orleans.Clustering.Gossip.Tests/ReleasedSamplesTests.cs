@@ -6,11 +6,11 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Programs that were written for commit aaeff4e compile with this version. Old names only cause warnings.</summary>
+/// <summary>Programs that were written for version 0.1 compile with this version. Old names only cause warnings.</summary>
 [Long]
 public class ReleasedSamplesTests
 {
-    private const string Released = "aaeff4e";
+    private const string Released = "aaeff4e"; // version 0.1
     private const string Shared = "Shared";
 
     /// <summary>A sample that needs a source generator.</summary>

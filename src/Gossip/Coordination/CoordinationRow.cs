@@ -9,7 +9,7 @@ namespace Gossip.Coordination;
 /// register's identity and its first voters. Silos that run an older library version do not hide the row, and read it as a dead silo.
 /// </summary>
 /// <remarks>
-/// The row imitates an Orleans silo's entry, because nodes of version 0.1.0 must preserve its data without understanding it. Those nodes would drop a new field
+/// The row imitates an Orleans silo's entry, because nodes of version 0.1 must preserve its data without understanding it. Those nodes would drop a new field
 /// of the table, and could not replay a new kind of change. They would also fail on a row that is not a silo's entry. The data cannot be kept elsewhere. The
 /// table also stores operation results for clients that retry, but discards them after four minutes. Gossip is not linearizable, so two nodes that relied on it
 /// could each create a register.

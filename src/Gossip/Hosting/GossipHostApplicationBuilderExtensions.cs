@@ -24,7 +24,7 @@ public static class GossipHostApplicationBuilderExtensions
         return builder;
     }
 
-    // Not marked [Obsolete]: most programs written for version 0.1.0 call it, and the warning would break builds that treat warnings as errors.
+    // Not marked [Obsolete]: most programs written for version 0.1 call it, and the warning would break builds that treat warnings as errors.
     /// <summary>Adds a gossip node to the application; see <see cref="AddGossip"/>.</summary>
     /// <typeparam name="TBuilder">The type of the builder.</typeparam>
     /// <param name="builder">The builder of the application.</param>

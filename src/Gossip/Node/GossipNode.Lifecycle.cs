@@ -229,7 +229,7 @@ public sealed partial class GossipNode
         }
     }
 
-    // Not marked [Obsolete]: most programs written for version 0.1.0 call it, and the warning would break builds that treat warnings as errors.
+    // Not marked [Obsolete]: most programs written for version 0.1 call it, and the warning would break builds that treat warnings as errors.
     /// <summary>Starts the node; see <see cref="StartAsync(CancellationToken)"/>.</summary>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <returns>A task that completes when the node has started.</returns>

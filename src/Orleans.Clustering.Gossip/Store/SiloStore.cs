@@ -25,7 +25,7 @@ internal sealed class SiloStore(IServiceProvider services)
     public SiloAddress? Silo => _silo.Silo;
 
     /// <summary>
-    /// Whether the store has outgrown the limits of earlier releases, so that their silos cannot read it. That is for good. A silo that does not vote learns
+    /// Whether the store has outgrown the limits of version 0.2, so that its silos cannot read it. That is for good. A silo that does not vote learns
     /// of it a few seconds late.
     /// </summary>
     public async ValueTask<bool> IsLargeAsync()

@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Converts between grain state and the value of its entry. The output of the silo's default serializer is stored as it is, which is the only form that
-/// earlier releases know. Each other form begins with a mark, because a serializer that is given another's output may return an empty state without an error.
+/// version 0.2 knows. Each other form begins with a mark, because a serializer that is given another's output may return an empty state without an error.
 /// </summary>
 internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen, IServiceProvider services)
 {
@@ -37,7 +37,7 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
     /// <summary>Encodes a state.</summary>
     /// <param name="grain">The grain that owns the state.</param>
     /// <param name="state">The state.</param>
-    /// <param name="mayCompact">Whether the silos of earlier releases cannot read the store in any case.</param>
+    /// <param name="mayCompact">Whether the silos of version 0.2 cannot read the store in any case.</param>
     public ReadOnlyMemory<byte> Write<T>(GrainId grain, T state, bool mayCompact)
     {
         var isDefault = ReferenceEquals(chosen, _default);

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Codecs;
 
-/// <summary>Nodes of release 0.1 (commit aaeff4e) and today's exchange Snappy payloads: both write the same bytes.</summary>
+/// <summary>Nodes of version 0.1 and today's exchange Snappy payloads: both write the same bytes.</summary>
 public sealed class SnappyCompressorTests
 {
     private const int NoiseSize = 100_000; // more than one fragment of the format, which has 64 KiB

@@ -6,11 +6,11 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>Nodes of commit aaeff4e and of this version are one cluster: a running one can be upgraded node by node.</summary>
+/// <summary>Nodes of version 0.1 and of this version are one cluster: a running one can be upgraded node by node.</summary>
 [Long]
 public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<ReleasedBuild>
 {
-    private const string Released = "aaeff4e";
+    private const string Released = "aaeff4e"; // version 0.1
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;

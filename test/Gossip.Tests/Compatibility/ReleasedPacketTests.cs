@@ -11,7 +11,7 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>Packets recorded from commit aaeff4e (see test/Gossip.Compatibility) have the same meaning as those that this version writes from the same inputs.</summary>
+/// <summary>Packets recorded from version 0.1 (see test/Gossip.Compatibility) have the same meaning as those that this version writes from the same inputs.</summary>
 public sealed class ReleasedPacketTests
 {
     private static readonly ILookup<string, (string Name, byte[] Bytes)> Released = RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", "packets.txt")

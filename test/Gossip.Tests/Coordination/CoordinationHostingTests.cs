@@ -81,7 +81,7 @@ public sealed class CoordinationHostingTests
         await Assert.ThrowsAsync<ArgumentException>(() => nodes[0].Table.ReadRowAsync("gossip.coordination", Token));
     }
 
-    /// <summary>A node of version 0.1.0 removes all rows, also the one that names the register.</summary>
+    /// <summary>A node of version 0.1 removes all rows, also the one that names the register.</summary>
     [Fact]
     public async Task Row_of_the_register_returns_after_a_released_node_cleared_the_table()
     {

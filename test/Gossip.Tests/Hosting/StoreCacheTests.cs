@@ -200,7 +200,7 @@ public sealed class StoreCacheTests
         Assert.Equal([1], await cache.GetAsync("longer", Token));
     }
 
-    /// <summary>Writes an entry as commit 09ecb2bd does: it counts from the write, and lives no longer than its sliding expiration.</summary>
+    /// <summary>Writes an entry as version 0.2 does: it counts from the write, and lives no longer than its sliding expiration.</summary>
     private Task<StoreEntry?> WriteAsReleasedAsync(string key, byte[] value, TimeSpan sliding, DateTimeOffset now)
     {
         byte[] entry = [.. new byte[24], .. value];

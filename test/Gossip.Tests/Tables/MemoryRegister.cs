@@ -17,7 +17,7 @@ internal sealed class MemoryRegister : IRegister, IDisposable
 
     public RegisterValue? Known => AnswersBringTable ? _value : null;
 
-    /// <summary>Whether answers to changes bring the present table. Those of nodes with version 0.1.0 do not.</summary>
+    /// <summary>Whether answers to changes bring the present table. Those of nodes with version 0.1 do not.</summary>
     public bool AnswersBringTable { get; set; } = true;
 
     public int Changes { get; private set; }

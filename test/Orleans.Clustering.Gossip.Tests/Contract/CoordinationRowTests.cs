@@ -6,7 +6,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>
-/// Tests the table row that identifies the register of locks and store. Silos of version 0.1.0 do not hide it, so they must read it as a dead silo.
+/// Tests the table row that identifies the register of locks and store. Silos of version 0.1 do not hide it, so they must read it as a dead silo.
 /// </summary>
 public sealed class CoordinationRowTests
 {
@@ -33,7 +33,7 @@ public sealed class CoordinationRowTests
         Assert.Null(CoordinationRow.Read(SiloRow.Write(entry)));
     }
 
-    /// <summary>The key of the row is the address in it. So silos of this version see the row, as those of version 0.1.0 do.</summary>
+    /// <summary>The key of the row is the address in it. So silos of this version see the row, as those of version 0.1 do.</summary>
     [Fact]
     public async Task Silos_work_with_a_coordination_row_in_the_table()
     {

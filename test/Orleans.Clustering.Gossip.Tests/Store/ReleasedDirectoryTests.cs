@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Opens a data directory that a silo of commit 09ecb2bd wrote (see test/Gossip.Compatibility).</summary>
+/// <summary>Opens a data directory that a silo of version 0.2 wrote (see test/Gossip.Compatibility).</summary>
 public sealed class ReleasedDirectoryTests : IDisposable
 {
     /// <summary>The offset of the version in the file <c>identity</c>: after the frame's header and the field's key.</summary>

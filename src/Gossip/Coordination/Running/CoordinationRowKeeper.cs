@@ -6,7 +6,7 @@ using Gossip.Tables;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// Restores the hidden table row that identifies the lock store and its voters. A node of library version 0.1.0 deletes that row when it clears the table.
+/// Restores the hidden table row that identifies the lock store and its voters. A node of library version 0.1 deletes that row when it clears the table.
 /// Without that row, a node that has not yet learned of the voters by gossip would create a second lock store. Only the voters of the lock store restore the
 /// row.
 /// </summary>

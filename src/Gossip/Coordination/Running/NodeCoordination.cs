@@ -420,7 +420,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         var row = await _table.Client.ReadHiddenRowAsync(cancellationToken).ConfigureAwait(false);
         if (row is null && FindAnnouncedOrigin() is { } announced)
         {
-            return announced; // the register exists, but a node of version 0.1.0 has just cleared the table, and with it the row
+            return announced; // the register exists, but a node of version 0.1 has just cleared the table, and with it the row
         }
 
         if (row is null && createIfMissing)

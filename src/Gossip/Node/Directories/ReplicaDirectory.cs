@@ -27,7 +27,7 @@ internal sealed record ReplicaDirectory(
     public bool HasTable => HasStore && (Note ?? ReplicaNote.Assumed).HasTable;
 
     /// <summary>
-    /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A store without a note, as earlier releases
+    /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A store without a note, as 0.1 and 0.2
     /// leave it, may be one of them.
     /// </summary>
     public (bool IsUsable, bool HasTable, long Successions, long Epoch, bool IsVoter) Rank =>

@@ -37,7 +37,7 @@ internal static class StoreOwner
             CheckCluster(options, directory, mayRename: false);
             if (directory is { HasStore: true, Note: null })
             {
-                // An earlier release does not say whose directory it is, so this may be its node's restart. After a rollback, it would not find the vote.
+                // Version 0.1 or 0.2 does not say whose directory it is, so this may be its node's restart. After a rollback, it would not find the vote.
                 throw DirectoryLock.InUse(directory.Path);
             }
 

@@ -4,7 +4,7 @@ namespace Gossip.Topics;
 
 /// <summary>
 /// One page of wider patterns that match every topic that a larger set of subscriptions matches, such as <c>users.&gt;</c> for <c>users.1</c> and
-/// <c>users.2</c>. It is for nodes of earlier releases, which accept only one page. Not thread-safe.
+/// <c>users.2</c>. It is for nodes of 0.1 and 0.2, which accept only one page. Not thread-safe.
 /// </summary>
 internal sealed class InterestCover
 {
