@@ -11,9 +11,6 @@ internal static class Build
     /// <summary>The version of Microsoft.Orleans.* that the product is built with.</summary>
     public static string OrleansVersion { get; } = Read(nameof(OrleansVersion));
 
-    /// <summary>The version of the product's packages.</summary>
-    public static string Version { get; } = Read(nameof(Version));
-
     private static string Read(string name) =>
         typeof(Build).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => string.Equals(metadata.Key, name, StringComparison.Ordinal)).Value!;
 }

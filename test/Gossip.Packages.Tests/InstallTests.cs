@@ -15,15 +15,12 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 {
     private const string HasStarted = "Application started";
 
-    private static bool HasLinker =>
-        $"{Environment.GetEnvironmentVariable("PATH")}".Split(Path.PathSeparator).Any(static folder => File.Exists(Path.Combine(folder, "clang")) || File.Exists(Path.Combine(folder, "gcc")));
-
     [Fact]
     public async Task Package_in_a_new_worker_sends_by_tag()
     {
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "worker", "Messages");
-        await project.AddPackageAsync("Orleans.Gossip", Build.Version);
+        await project.AddPackageAsync("Orleans.Gossip"); // as the README does, without a version
         Assert.Contains("worker received: hello", await project.RunAsync(), StringComparison.Ordinal);
     }
 
@@ -33,7 +30,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "worker", "Silo");
         await project.AddPackageAsync("Microsoft.Orleans.Server", Build.OrleansVersion);
-        await project.AddPackageAsync("Orleans.Gossip.Clustering", Build.Version);
+        await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
         Assert.Contains("The grain says: hello, client", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
     }
 
@@ -44,7 +41,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, template, "Web");
-        await project.AddPackageAsync("Orleans.Gossip.AspNetCore", Build.Version);
+        await project.AddPackageAsync("Orleans.Gossip.AspNetCore", workshop.Version);
         Assert.Contains("web received: hello", await project.RunAsync(FreePorts.Find(1)), StringComparison.Ordinal);
     }
 
@@ -58,7 +55,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "worker", package);
-        await project.AddPackageAsync($"Orleans.Gossip.{package}", Build.Version);
+        await project.AddPackageAsync($"Orleans.Gossip.{package}", workshop.Version);
         Assert.Contains(said, await project.RunAsync(), StringComparison.Ordinal);
     }
 
@@ -68,10 +65,10 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     [Fact]
     public async Task Package_in_a_native_program_sends_an_object()
     {
-        Skipping.Unless(HasLinker, "The compiler of native AOT needs the linker of clang or gcc.");
+        Skipping.Unless(Workshop.HasProgram("clang") || Workshop.HasProgram("gcc"), "The compiler of native AOT needs the linker of clang or gcc.");
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "console", "Native");
-        await project.AddPackageAsync("Orleans.Gossip", Build.Version);
+        await project.AddPackageAsync("Orleans.Gossip", workshop.Version);
         var (program, output) = await project.PublishNativeAsync();
         Assert.Contains("GOSSIP001: MessagePack generates code at run time for the attributes of Letter", output, StringComparison.Ordinal);
         Assert.Contains("Register Parcel with a codec", output, StringComparison.Ordinal);
@@ -84,8 +81,9 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
-        await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--version", Build.Version, "--tool-path", "tools");
+        await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--version", workshop.Version, "--tool-path", "tools");
         Assert.Contains("gossip members --watch", await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "members", "--help"), StringComparison.Ordinal);
+        Assert.Equal(workshop.Version, (await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "--version")).Split('+')[0].Trim());
     }
 
     [Fact]
@@ -95,7 +93,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         var page = await File.ReadAllTextAsync(Path.Combine(Build.Checkout, "docs", "orleans.md"), TestContext.Current.CancellationToken);
         var project = await NewProject.WriteAsync(workshop, "worker", FirstExample().Match(page).Groups["code"].Value);
-        await project.AddPackageAsync("Orleans.Gossip.Clustering", Build.Version);
+        await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
         var program = await project.BuildAsync();
 
         await using var first = network.Start(program);
@@ -116,7 +114,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
         var script = await File.ReadAllTextAsync(Path.Combine(Build.Checkout, "samples", "Script", "cluster.cs"), TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(folder, "cluster.cs"), script.Replace("#:project ../../src/Gossip", $"#:package Orleans.Gossip@{Build.Version}", StringComparison.Ordinal), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(folder, "cluster.cs"), script.Replace("#:project ../../src/Gossip", ScriptPackage().Match(script).Value, StringComparison.Ordinal), TestContext.Current.CancellationToken);
         await workshop.SdkAsync(folder, "build", "cluster.cs", "--output", "out");
         Assert.Contains("The price is 7.", await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "cluster.dll")), StringComparison.Ordinal);
     }
@@ -128,7 +126,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
         var program = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Programs", "Script", "Program.cs"), TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(folder, "app.cs"), $"#:package Orleans.Gossip@{Build.Version}\n{program}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(folder, "app.cs"), $"#:package Orleans.Gossip@{workshop.Version}\n{program}", TestContext.Current.CancellationToken);
         await workshop.SdkAsync(folder, "build", "app.cs", "--output", "out");
         var output = await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "app.dll"));
 
@@ -156,6 +154,8 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         var packages = Directory.GetFiles(workshop.Packages, "*.nupkg");
         Assert.Equal(8, packages.Length);
         Assert.All(packages, CheckDescription);
+        Assert.Matches(@"^0\.3\.\d{10}(\.\d+)?$", workshop.Version);
+        Assert.All(packages, package => Assert.EndsWith($".{workshop.Version}.nupkg", package, StringComparison.Ordinal));
     }
 
     /// <summary>Without native code, a process compiles thousands of methods when it starts.</summary>
@@ -164,7 +164,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         Skipping.Unless(OperatingSystem.IsLinux() && RuntimeInformation.OSArchitecture == Architecture.X64, "Packages that are made on other platforms have no native code.");
         await workshop.WithPackagesAsync();
-        using var archive = ZipFile.OpenRead(Path.Combine(workshop.Packages, $"Orleans.Gossip.{Build.Version}.nupkg"));
+        using var archive = ZipFile.OpenRead(Path.Combine(workshop.Packages, $"Orleans.Gossip.{workshop.Version}.nupkg"));
         using var assembly = new MemoryStream();
         using (var entry = archive.GetEntry("runtimes/linux-x64/lib/net10.0/Gossip.dll")!.Open())
         {
@@ -201,6 +201,9 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     [GeneratedRegex(@"^```csharp\r?\n(?<code>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex FirstExample();
+
+    [GeneratedRegex(@"#:package \S+")]
+    private static partial Regex ScriptPackage();
 
     /// <summary>The port and the generation of a silo in its log.</summary>
     [GeneratedRegex(@"SiloAddress S127\.0\.0\.1:(?<port>11111:\d+)", RegexOptions.ExplicitCapture)]

@@ -21,6 +21,8 @@ internal sealed class NewProject
         return new NewProject(workshop, folder);
     }
 
+    public Task AddPackageAsync(string package) => _workshop.SdkAsync(_folder, "add", "package", package);
+
     public Task AddPackageAsync(string package, string version) => _workshop.SdkAsync(_folder, "add", "package", package, "--version", version);
 
     public Task AddReferenceAsync(string project) => _workshop.SdkAsync(_folder, "add", "reference", project);

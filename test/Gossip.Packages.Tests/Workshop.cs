@@ -17,12 +17,28 @@ public sealed class Workshop : IDisposable
     /// <summary>The folder with the packages of this checkout.</summary>
     internal string Packages { get; private set; } = "";
 
+    /// <summary>The version that packing has given them.</summary>
+    internal string Version => Path.GetFileNameWithoutExtension(Directory.GetFiles(Packages, "Orleans.Gossip.0.*.nupkg").Single())["Orleans.Gossip.".Length..];
+
     public Workshop() => _packing = new Lazy<Task>(PackAsync);
 
     /// <summary>Makes the packages of this checkout, once.</summary>
     public Task WithPackagesAsync() => _packing.Value;
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose()
+    {
+        // Git makes its objects read-only, and Windows refuses to delete such files.
+        foreach (var file in new DirectoryInfo(_root).EnumerateFiles("*", SearchOption.AllDirectories).Where(static file => OperatingSystem.IsWindows() && file.IsReadOnly))
+        {
+            file.IsReadOnly = false;
+        }
+
+        Directory.Delete(_root, recursive: true);
+    }
+
+    /// <summary>Whether a program is on PATH.</summary>
+    internal static bool HasProgram(string name) => $"{Environment.GetEnvironmentVariable("PATH")}".Split(Path.PathSeparator)
+        .Any(folder => File.Exists(Path.Combine(folder, OperatingSystem.IsWindows() ? $"{name}.exe" : name)));
 
     internal string NewFolder() => Directory.CreateDirectory(Path.Combine(_root, $"{++_folders}")).FullName;
 
