@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
@@ -124,11 +125,13 @@ internal static class GossipTracing
         ((IReadOnlyDictionary<string, string>)carrier!).TryGetValue(key, out value);
     }
 
+    /// <summary>The destination of a message without a topic is its type, which selects the receiver's handler and queue.</summary>
     private static Activity? AddTags(Activity? activity, int type, string? topic) => activity?
         .SetTag("messaging.system", "gossip")
         .SetTag("messaging.operation.name", activity.OperationName[NamePrefix.Length..])
+        .SetTag(MessagingInstruments.OperationTypeTag, MessagingInstruments.OperationTypeOf(activity.Kind is ActivityKind.Consumer or ActivityKind.Server))
         .SetTag(MessagingInstruments.TypeTag, type)
-        .SetTag(MessagingInstruments.TopicTag, topic);
+        .SetTag(MessagingInstruments.TopicTag, topic ?? type.ToString(CultureInfo.InvariantCulture));
 
     private static void Fail(Activity? activity, string? type, string? description) =>
         activity?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, description);

@@ -24,6 +24,7 @@ internal sealed class MessagingInstruments
 {
     public const string TypeTag = "gossip.message.type";
     public const string TopicTag = "messaging.destination.name";
+    public const string OperationTypeTag = "messaging.operation.type";
 
     private static readonly string[] OperationNames = ["send", "request", "publish", "handle"];
     private static readonly double[] Durations = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
@@ -59,6 +60,9 @@ internal sealed class MessagingInstruments
     /// <summary>Whether there is a listener.</summary>
     public bool IsEnabled => _operations.Enabled || _handlers.Enabled || _sizes.Enabled || _sent.Enabled || _consumed.Enabled;
 
+    /// <summary>Gets the value of <see cref="OperationTypeTag"/>.</summary>
+    public static string OperationTypeOf(bool isHandler) => isHandler ? "process" : "send";
+
     /// <summary>Gets the label of a message type.</summary>
     public string LabelOf(int type) => _types.GetLabel(type);
 
@@ -80,6 +84,7 @@ internal sealed class MessagingInstruments
         }
 
         var tags = new TagList { { "messaging.system", "gossip" }, { "messaging.operation.name", OperationNames[(int)operation] }, { TypeTag, key.Type } };
+        tags.Add(OperationTypeTag, OperationTypeOf(operation == MessageOperation.Handle));
         if (key.Topic is not null)
         {
             tags.Add(TopicTag, key.Topic);

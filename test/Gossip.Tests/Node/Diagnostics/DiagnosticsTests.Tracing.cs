@@ -107,6 +107,8 @@ public sealed partial class DiagnosticsTests
         (ActivityStatusCode Status, object? Error, object? Operation) Describe(string name)
         {
             var span = Assert.Single(spans, span => span.TraceId == root.TraceId && span.OperationName == name);
+            Assert.Equal(name == "gossip.handle" ? "process" : "send", span.GetTagItem("messaging.operation.type"));
+            Assert.Equal($"{span.GetTagItem("gossip.message.type")}", span.GetTagItem("messaging.destination.name"));
             return (span.Status, span.GetTagItem("error.type"), span.GetTagItem("messaging.operation.name"));
         }
     }

@@ -146,7 +146,7 @@ public sealed partial class DiagnosticsTests
             var labels = tags.ToArray().ToDictionary(static tag => tag.Key, static tag => (string?)tag.Value);
             if (nodes.Contains(labels["gossip.node"]) && value > 0)
             {
-                measured.Enqueue($"{instrument.Name.Split('.')[1]} {labels["messaging.operation.name"]} {labels["gossip.message.type"]} {labels.GetValueOrDefault("messaging.destination.name")} {labels.GetValueOrDefault("error.type")}".TrimEnd());
+                measured.Enqueue($"{instrument.Name.Split('.')[1]} {labels["messaging.operation.type"]} {labels["messaging.operation.name"]} {labels["gossip.message.type"]} {labels.GetValueOrDefault("messaging.destination.name")} {labels.GetValueOrDefault("error.type")}".TrimEnd());
             }
         });
         listener.Start();
@@ -164,8 +164,8 @@ public sealed partial class DiagnosticsTests
         await Awaiting.UntilAsync(() => measured.Count >= 6);
         Assert.Equal(
             [
-                "client publish 300 orders.eu", "client request 300  Gossip.RemoteHandlerException", "client send 300",
-                "process handle 300", "process handle 300  Failed", "process handle 300 orders.eu",
+                "client send publish 300 orders.eu", "client send request 300  Gossip.RemoteHandlerException", "client send send 300",
+                "process process handle 300", "process process handle 300  Failed", "process process handle 300 orders.eu",
             ],
             measured.Order(StringComparer.Ordinal));
     }
