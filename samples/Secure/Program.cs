@@ -4,6 +4,7 @@
 //
 //   dotnet run --project samples/Secure
 
+using System.Security.Cryptography;
 using Gossip;
 using Samples;
 
@@ -14,10 +15,11 @@ var token = deadline.Token;
 
 // In production, a key comes from a secret store, not from the program.
 var first = GossipKeys.Generate();
-var second = GossipKeys.Generate(GossipCipher.ChaCha20Poly1305);
+var cipher = ChaCha20Poly1305.IsSupported ? GossipCipher.ChaCha20Poly1305 : GossipCipher.Aes256Gcm; // Windows 10 has only AES
+var second = GossipKeys.Generate(cipher);
 while (GossipKeys.Describe(second).Id == GossipKeys.Describe(first).Id)
 {
-    second = GossipKeys.Generate(GossipCipher.ChaCha20Poly1305); // ids are short, and a node cannot have two keys with the same id
+    second = GossipKeys.Generate(cipher); // ids are short, and a node cannot have two keys with the same id
 }
 
 await using var shop = await StartAsync(null, first);
@@ -67,7 +69,7 @@ await MoreOrdersAsync();
 
 // Any node can change the keys, so a different node performs this step.
 var used = await till.Keys.UseEverywhereAsync(second, cancellationToken: token);
-checklist.Check("use", used.Succeeded && used.Members.All(member => member.Keys[0].Cipher == GossipCipher.ChaCha20Poly1305), Show(used));
+checklist.Check("use", used.Succeeded && used.Members.All(member => member.Keys[0].Cipher == cipher), Show(used));
 await MoreOrdersAsync();
 
 var removed = await stock.Keys.RemoveEverywhereAsync(first, cancellationToken: token);

@@ -148,9 +148,10 @@ internal sealed class TestProcess : IAsyncDisposable
     /// <summary>Ends this process only, at once, as a crash would.</summary>
     public void Kill() => _process.Kill();
 
-    /// <summary>Sends a Unix signal, unless the process has ended: KILL, TERM, STOP or CONT.</summary>
+    /// <summary>Sends a Unix signal, unless the process has ended: KILL, TERM, STOP or CONT. Skips the test on Windows.</summary>
     public void Signal(string signal)
     {
+        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no signals.");
         var number = signal switch
         {
             "KILL" => 9,

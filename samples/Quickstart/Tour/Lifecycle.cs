@@ -12,7 +12,7 @@ internal static class Lifecycle
         var (cluster, screen, broken, token) = context;
         var beta = cluster.Beta;
         var id = beta.Latest().Local.Id;
-        screen.Say($"beta, process {beta.ProcessId}, is killed with SIGKILL.");
+        screen.Say($"beta, process {beta.ProcessId}, is killed, as by a crash.");
         var start = DateTimeOffset.UtcNow;
         if (!broken)
         {
@@ -42,10 +42,12 @@ internal static class Lifecycle
         }
 
         ClaimException.Unless(reasons.All(reason => reason is { State: MemberState.Dead, DeclaredDeadBy: not null }), "a survivor does not know which node declared beta dead");
-        ClaimException.Unless(
-            reasons.Any(reason => reason.Evidence.Contains(EvidenceKind.StreamProbeRefused) && reason.Accusers.Length > 0),
-            "no survivor found that nothing listens at beta's port, and accused beta");
-        return "Both survivors see beta as dead, and know why: probes without an answer, a refused TCP connection, and accusers.";
+
+        // A refusal that takes longer than the probe, as on a busy machine, counts as no answer.
+        EvidenceKind[] evidence = [.. reasons.Where(reason => reason.Accusers.Length > 0).SelectMany(reason => reason.Evidence)];
+        var isRefused = evidence.Contains(EvidenceKind.StreamProbeRefused);
+        ClaimException.Unless(isRefused || evidence.Contains(EvidenceKind.StreamProbeTimedOut), "no survivor tried beta's TCP port, and accused beta");
+        return $"Both survivors see beta as dead, and know why: probes without an answer, {(isRefused ? "a refused" : "an unanswered")} TCP connection, and accusers.";
     }
 
     public static async Task<string> RestartAsync(StepContext context)

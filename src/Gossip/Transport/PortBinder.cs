@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using Gossip.Primitives;
 
 namespace Gossip.Transport;
@@ -19,6 +20,9 @@ internal static class PortBinder
     /// </summary>
     private const int MaxAttempts = 32;
 
+    /// <summary>The first of the dynamic ports (RFC 6335 §6).</summary>
+    private const int FirstDynamicPort = 49152;
+
     /// <summary>The number of connections that can wait to be accepted.</summary>
     private const int Backlog = 512;
 
@@ -27,65 +31,73 @@ internal static class PortBinder
     /// </summary>
     private const int DatagramBufferBytes = 2 * 1024 * 1024;
 
-    public static BoundPort Bind(TransportOptions options)
+    /// <param name="options">The endpoint and the protocols.</param>
+    /// <param name="bind">Binds a socket. Tests refuse ports there.</param>
+    public static BoundPort Bind(TransportOptions options, Action<Socket, IPEndPoint>? bind = null)
     {
         if (options.DialOnly)
         {
             return default;
         }
 
+        bind ??= static (socket, endpoint) => socket.Bind(endpoint);
+        var endpoint = options.BindEndpoint;
         for (var attempt = 1; ; attempt++)
         {
-            var listener = BindListener(options.BindEndpoint);
-            if (options.StreamOnly)
-            {
-                return new BoundPort(listener, null);
-            }
-
-            var endpoint = options.BindEndpoint with { Port = (ushort)((IPEndPoint)listener.LocalEndPoint!).Port };
+            Socket? listener = null;
             try
             {
-                return new BoundPort(listener, BindDatagrams(endpoint));
+                listener = BindListener(endpoint, bind);
+                endpoint = endpoint with { Port = (ushort)((IPEndPoint)listener.LocalEndPoint!).Port };
+                return new BoundPort(listener, options.StreamOnly ? null : BindDatagrams(endpoint, bind));
             }
             catch (SocketException error)
             {
-                listener.Dispose();
-                if (options.BindEndpoint.Port != 0 || attempt == MaxAttempts || error.SocketErrorCode != SocketError.AddressAlreadyInUse)
+                listener?.Dispose();
+                if (options.BindEndpoint.Port != 0 || attempt == MaxAttempts
+                    || error.SocketErrorCode is not (SocketError.AddressAlreadyInUse or SocketError.AccessDenied))
                 {
-                    throw CreateBindException("UDP", endpoint, error);
+                    throw CreateBindException(listener is null ? "TCP" : "UDP", endpoint, error);
                 }
+
+                // Windows assigns TCP ports in sequence, and reserves UDP ports in blocks of 100. Its next port would be in the same block.
+                endpoint = endpoint with { Port = (ushort)RandomNumberGenerator.GetInt32(FirstDynamicPort, ushort.MaxValue + 1) };
             }
         }
     }
 
-    private static Socket BindListener(in NodeEndpoint endpoint)
+    /// <summary>
+    /// The listener is not exclusive, because Windows would then keep its port closed while connections of the previous run linger. The port still cannot be
+    /// bound twice at one address.
+    /// </summary>
+    private static Socket BindListener(in NodeEndpoint endpoint, Action<Socket, IPEndPoint> bind)
     {
-        Socket? socket = null;
+        var socket = Create(endpoint, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            socket = Create(endpoint, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(endpoint.ToIPEndPoint());
+            bind(socket, endpoint.ToIPEndPoint());
 
             // If the TCP port is in use, Linux reports that in Listen, not in Bind.
             socket.Listen(Backlog);
             socket.Blocking = false;
             return socket;
         }
-        catch (SocketException error)
+        catch (SocketException)
         {
-            socket?.Dispose();
-            throw CreateBindException("TCP", endpoint, error);
+            socket.Dispose();
+            throw;
         }
     }
 
-    private static Socket BindDatagrams(in NodeEndpoint endpoint)
+    private static Socket BindDatagrams(in NodeEndpoint endpoint, Action<Socket, IPEndPoint> bind)
     {
         var socket = Create(endpoint, SocketType.Dgram, ProtocolType.Udp);
         try
         {
+            socket.ExclusiveAddressUse = true; // otherwise Windows lets two nodes share a port, one at a single address and one at all addresses
             IgnoreUnreachablePorts(socket);
             EnlargeBuffers(socket);
-            socket.Bind(endpoint.ToIPEndPoint());
+            bind(socket, endpoint.ToIPEndPoint());
 
             // If the send buffer is full, a send must fail instead of blocking. The datagram is then lost, as it could be on the network.
             socket.Blocking = false;
@@ -101,7 +113,7 @@ internal static class PortBinder
     private static Socket Create(in NodeEndpoint endpoint, SocketType type, ProtocolType protocol)
     {
         var family = endpoint.IsIpv4 ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6;
-        var socket = new Socket(family, type, protocol) { ExclusiveAddressUse = true };
+        var socket = new Socket(family, type, protocol);
         if (family == AddressFamily.InterNetworkV6)
         {
             // Binding to [::] also covers the host's IPv4 addresses. Binding to any other IPv6 address covers only that address.
@@ -145,7 +157,7 @@ internal static class PortBinder
                 $"{endpoint.ToIPAddress()} is not an address of this host. Set BindAddress to an address of this host, or to 0.0.0.0 or [::] for all of them; "
                 + "in a container or behind NAT, set AdvertiseAddress to the address that other nodes dial.",
             SocketError.AccessDenied =>
-                $"the system does not allow {protocol} port {endpoint.Port}: it is reserved or needs privileges. "
+                $"the system does not allow {protocol} port {endpoint.Port}: it is reserved, needs privileges, or belongs to another process. "
                     + "Set BindAddress to another port, or to port 0 for any free port.",
             SocketError.AddressFamilyNotSupported =>
                 "this host does not support that kind of IP address. Set BindAddress to 0.0.0.0 (IPv4) or [::] (IPv6).",

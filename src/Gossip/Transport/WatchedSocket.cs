@@ -62,16 +62,17 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     public static async ValueTask<WatchedSocket> ConnectAsync(NodeEndpoint target, CancellationToken cancellationToken)
     {
         var endpoint = target.ToIPEndPoint();
-        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
+        var socket = QuickRefusal.CreateSocket(endpoint);
         try
         {
+            socket.Blocking = false;
             try
             {
                 socket.Connect(endpoint);
             }
             catch (SocketException error) when (error.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
             {
-                await WaitAsync(socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
+                await WaitForAnswerAsync(socket, endpoint, cancellationToken).ConfigureAwait(false);
                 ThrowIfFailed((SocketError)(int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!);
             }
 
@@ -165,6 +166,18 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
 
     void IValueTaskSource<int>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _received.OnCompleted(continuation, state, token, flags);
+
+    private static async Task WaitForAnswerAsync(Socket socket, IPEndPoint target, CancellationToken cancellationToken)
+    {
+        if (QuickRefusal.CanTest(target) && !socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
+        {
+            using var grace = new CancellationTokenSource(QuickRefusal.Grace, Scheduler.OwnThreads.Time);
+            await WaitAsync(socket, SelectMode.SelectWrite, grace.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            QuickRefusal.ThrowIfClosed(socket, target);
+        }
+
+        await WaitAsync(socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
+    }
 
     private static Task WaitAsync(Socket socket, SelectMode mode, CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Transport;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -13,9 +14,7 @@ namespace Orleans.Clustering.Gossip;
 /// </remarks>
 internal static class DeathProof
 {
-    /// <summary>
-    /// The timeout of a connection attempt. It is longer on Windows, which retries a refused connection for two seconds before it reports the refusal.
-    /// </summary>
+    /// <summary>The timeout of a connection attempt. It is longer on Windows, which repeats a refused attempt before it reports the refusal.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(OperatingSystem.IsWindows() ? 3 : 1);
 
     /// <summary>
@@ -34,10 +33,12 @@ internal static class DeathProof
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(ConnectTimeout);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(endpoint, timeoutSource.Token).ConfigureAwait(false);
+            var (addresses, port) = endpoint is DnsEndPoint name
+                ? (await Dns.GetHostAddressesAsync(name.Host, timeoutSource.Token).ConfigureAwait(false), name.Port)
+                : (new[] { ((IPEndPoint)endpoint).Address }, ((IPEndPoint)endpoint).Port);
+            using var socket = await QuickRefusal.ConnectAsync(addresses, port, timeoutSource.Token).ConfigureAwait(false);
             return false;
         }
         catch (SocketException e)

@@ -9,7 +9,8 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed class SiloPort : IDisposable
 {
-    private const int MaxAttempts = 300;
+    /// <summary>The number of ports to try. Windows can reserve several blocks of 100 ports in a row.</summary>
+    private const int MaxAttempts = 1000;
 
     private readonly Socket? _reservation;
 
@@ -20,54 +21,56 @@ internal sealed class SiloPort : IDisposable
     /// <summary>Finds and reserves the first free port.</summary>
     /// <param name="first">The first port to try. If no port is free, this port is returned anyway, and options validation then rejects it.</param>
     /// <param name="except">A port to skip: the silo's gossip port, which is opened later.</param>
-    public static SiloPort Reserve(int first, int except)
+    /// <param name="bind">Binds a socket. Tests refuse ports there.</param>
+    public static SiloPort Reserve(int first, int except, Action<Socket, IPEndPoint>? bind = null)
     {
         for (var port = first; port < first + MaxAttempts; port++)
         {
-            var endpoint = new IPEndPoint(IPAddress.Loopback, port);
-            if (port != except && TryBind(endpoint, SocketType.Dgram, ProtocolType.Udp) is { } reservation)
+            if (port == except)
             {
-                if (!IsInUse(endpoint))
-                {
-                    return new SiloPort(port, reservation);
-                }
-
-                reservation.Dispose();
+                continue;
             }
+
+            var endpoint = new IPEndPoint(IPAddress.Loopback, port);
+            var reservation = new Socket(endpoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            if (IsFree(TryBind(reservation, endpoint, bind)) && IsFree(Probe(endpoint, bind)))
+            {
+                return new SiloPort(port, reservation);
+            }
+
+            reservation.Dispose();
         }
 
         return new SiloPort(first, null);
     }
 
     /// <summary>Whether a process listens at an endpoint.</summary>
-    public static bool IsInUse(IPEndPoint endpoint)
-    {
-        using var probe = TryBind(endpoint, SocketType.Stream, ProtocolType.Tcp);
-        return probe is null;
-    }
+    public static bool IsInUse(IPEndPoint endpoint) => Probe(endpoint, bind: null) == SocketError.AddressAlreadyInUse;
 
     public void Dispose() => _reservation?.Dispose();
 
     /// <summary>
-    /// Binds a socket, or returns null if the port is in use. Other errors are ignored, because the silo's listener reports them when it starts.
+    /// Windows denies access to a port that is reserved, or that another process holds exclusively. Other errors are ignored, because the silo's listener
+    /// reports them when it starts.
     /// </summary>
-    private static Socket? TryBind(IPEndPoint endpoint, SocketType type, ProtocolType protocol)
+    private static bool IsFree(SocketError result) => result is not (SocketError.AddressAlreadyInUse or SocketError.AccessDenied);
+
+    private static SocketError Probe(IPEndPoint endpoint, Action<Socket, IPEndPoint>? bind)
     {
-        var socket = new Socket(endpoint.AddressFamily, type, protocol);
+        using var probe = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        return TryBind(probe, endpoint, bind);
+    }
+
+    private static SocketError TryBind(Socket socket, IPEndPoint endpoint, Action<Socket, IPEndPoint>? bind)
+    {
         try
         {
-            socket.Bind(endpoint);
+            (bind ?? (static (socket, endpoint) => socket.Bind(endpoint)))(socket, endpoint);
+            return SocketError.Success;
         }
-        catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
+        catch (SocketException e)
         {
-            socket.Dispose();
-            return null;
+            return e.SocketErrorCode;
         }
-        catch (SocketException)
-        {
-            // For example, the address does not belong to this machine.
-        }
-
-        return socket;
     }
 }

@@ -78,6 +78,7 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
 
     private async Task StartAsync(int index)
     {
+        LoopbackNode.SkipWithOneLoopbackAddress();
         var options = new GossipOptions
         {
             ClusterName = _cluster.Name,

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Gossip.Tests.Transport;
+using Gossip.Tests.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Samples;
@@ -36,6 +37,18 @@ public sealed partial class QuickstartTests
         Assert.Contains("red (String)", tour.Output, StringComparison.Ordinal);
         Assert.Contains("'HELLO THERE'", tour.Output, StringComparison.Ordinal);
         Assert.Contains("'nonsense' is no command", tour.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Tour_succeeds_where_refusals_are_slow()
+    {
+        Skipping.Unless(OperatingSystem.IsLinux(), "Only Linux can imitate the slow refusals of Windows.");
+        var script = Path.Combine(RepositoryFile.Folder, ".ci", "slow-refusals");
+        var (exitCode, output, errors) = await TestProcess.RunAsync(new ProcessStartInfo("bash", [script, "true"]));
+        Skipping.Unless(exitCode == 0, $"Slow refusals need util-linux, iproute2 and nftables, and root. {errors}");
+
+        (exitCode, output, errors) = await TestProcess.RunAsync(new ProcessStartInfo("bash", [script, "dotnet", SampleProcess.PathOf(Sample)]));
+        Assert.True(exitCode == 0, output + errors);
     }
 
     /// <summary>A row of the table with the process of each node.</summary>

@@ -3,13 +3,15 @@ namespace Gossip.Tests.Samples;
 /// <summary>Starts samples as processes.</summary>
 internal static class SampleProcess
 {
-    public static TestProcess Start(string sample, params string[] arguments)
+    public static TestProcess Start(string sample, params string[] arguments) => TestProcess.Start("dotnet", ["exec", PathOf(sample), .. arguments]);
+
+    /// <summary>Gets the built assembly of a sample.</summary>
+    public static string PathOf(string sample)
     {
         // From test/Gossip.Tests/bin/<configuration>/<framework> to samples/<sample>/bin/<configuration>/<framework>.
         var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var root = here.Parent!.Parent!.Parent!.Parent!.Parent!;
-        var program = Path.Combine(root.FullName, "samples", sample, "bin", here.Parent.Name, here.Name, $"{sample}.dll");
-        return TestProcess.Start("dotnet", ["exec", program, .. arguments]);
+        return Path.Combine(root.FullName, "samples", sample, "bin", here.Parent.Name, here.Name, $"{sample}.dll");
     }
 
     /// <summary>Runs a sample to its end.</summary>

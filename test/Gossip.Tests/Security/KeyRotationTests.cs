@@ -18,6 +18,7 @@ public sealed class KeyRotationTests
     [InlineData(GossipCipher.ChaCha20Poly1305)]
     public async Task Key_rotation_from_one_member_loses_no_message(GossipCipher cipher)
     {
+        Ciphers.SkipWithout(cipher);
         await using var cluster = new LocalCluster(AddKey);
         await cluster.FormAsync(3);
         var (a, old, next) = (cluster[0], cluster[0].Keys.Primary!, (cipher == GossipCipher.Aes256Gcm ? "" : "chacha20-poly1305:") + SealBench.OtherKey);

@@ -55,6 +55,7 @@ public sealed class KeyTextTests
     [Fact]
     public void Same_bytes_with_another_cipher_are_another_key()
     {
+        Ciphers.SkipWithout(GossipCipher.ChaCha20Poly1305);
         var aes = RingKey.Parse(Convert.ToHexString(Bytes));
         var chacha = RingKey.Parse("ChaCha20-Poly1305:" + Convert.ToHexString(Bytes));
 
@@ -81,6 +82,7 @@ public sealed class KeyTextTests
     [InlineData(GossipCipher.ChaCha20Poly1305)]
     public void Generated_key_has_the_requested_cipher(GossipCipher cipher)
     {
+        Ciphers.SkipWithout(cipher);
         var key = RingKey.Parse(GossipKeys.Generate(cipher));
         Assert.Equal(cipher, key.Cipher);
         Assert.Equal(RingKey.Size, key.Bytes.Length);

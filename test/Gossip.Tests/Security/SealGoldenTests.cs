@@ -47,6 +47,7 @@ public class SealGoldenTests
     [Fact]
     public void ChaCha20_packet_matches_the_golden_bytes_and_opens()
     {
+        Ciphers.SkipWithout(GossipCipher.ChaCha20Poly1305);
         var plain = GoldenPackets.Ping();
         var packet = new byte[plain.Length + SealFormat.Overhead];
         var key = new RingKey(Key, GossipCipher.ChaCha20Poly1305);

@@ -12,7 +12,12 @@ internal sealed class ClosedPort : IDisposable
 
     public ClosedPort()
     {
-        _streams.Bind(Endpoint); // it does not listen, so connections fail
+        // It does not listen, so connections are refused. macOS would leave them unanswered.
+        if (!OperatingSystem.IsMacOS())
+        {
+            _streams.Bind(Endpoint);
+        }
+
         _datagrams.Bind(Endpoint);
     }
 

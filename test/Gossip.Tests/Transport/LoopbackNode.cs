@@ -49,6 +49,9 @@ internal sealed class LoopbackNode : IAsyncDisposable
     public static void SkipWithoutIpv6(params string[] addresses) => Skipping.Unless(
         Ipv6.Value || !addresses.Any(address => address.Contains(':', StringComparison.Ordinal)), "This host has no IPv6.");
 
+    public static void SkipWithOneLoopbackAddress() =>
+        Skipping.Unless(OperatingSystem.IsLinux() || OperatingSystem.IsWindows(), "It needs 127.0.0.2, but loopback on macOS has only 127.0.0.1.");
+
     /// <summary>Connects a plain TCP client that is not a node.</summary>
     public async Task<Socket> ConnectStrangerAsync()
     {

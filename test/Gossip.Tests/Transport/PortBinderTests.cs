@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Primitives;
 using Gossip.Transport;
@@ -19,6 +20,46 @@ public sealed class PortBinderTests
         Assert.NotEqual(0, endpoint.Port);
         AssertTaken(endpoint, SocketType.Stream, ProtocolType.Tcp);
         AssertTaken(endpoint, SocketType.Dgram, ProtocolType.Udp);
+    }
+
+    /// <summary>As on Windows, the system's own choices lie in a block that is reserved for UDP. A random port may be taken, too.</summary>
+    [Theory]
+    [InlineData(SocketError.AccessDenied)]
+    [InlineData(SocketError.AddressAlreadyInUse)]
+    public void Port_zero_leaves_a_reserved_block(SocketError refusal)
+    {
+        var (isSystemChoice, randomPorts) = (false, 0);
+        var (listener, datagrams) = PortBinder.Bind(AnyPort, (socket, endpoint) =>
+        {
+            var isTcp = socket.SocketType == SocketType.Stream;
+            isSystemChoice = isTcp ? endpoint.Port == 0 : isSystemChoice;
+            if (isTcp ? !isSystemChoice && ++randomPorts == 1 : isSystemChoice)
+            {
+                throw new SocketException((int)refusal);
+            }
+
+            socket.Bind(endpoint);
+        });
+        using (listener)
+        using (datagrams)
+        {
+            Assert.Equal(listener!.LocalEndPoint, datagrams!.LocalEndPoint);
+        }
+    }
+
+    [Fact]
+    public async Task Port_is_bound_again_while_a_connection_lingers()
+    {
+        var options = new TransportOptions { BindEndpoint = NodeEndpoint.From(IPAddress.Loopback, (ushort)global::Samples.FreePorts.Find(1)[0]) };
+        var node = LoopbackNode.Start(_ => options);
+        using var stranger = await node.ConnectStrangerAsync();
+        await Awaiting.UntilAsync(() => node.Counters.ConnectionsOpen == 1);
+        await node.DisposeAsync().AsTask().InTime();
+
+        // A child process of another test holds a copy of the listener while it starts.
+        await Awaiting.UntilAsync(() => !IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Contains(options.BindEndpoint.ToIPEndPoint()));
+        await using var again = SocketTransport.Bind(options with { StreamOnly = true });
+        Assert.Equal(options.BindEndpoint, again.LocalEndpoint);
     }
 
     [Fact]

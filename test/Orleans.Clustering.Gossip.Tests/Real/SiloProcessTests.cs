@@ -51,6 +51,7 @@ public sealed class SiloProcessTests
     [Fact]
     public async Task Paused_silo_continues_or_stops_if_it_was_declared_dead()
     {
+        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
         await using var cluster = await ProcessCluster.StartAsync(Silos, configure: static settings => settings with { ReportDeaths = true, MissedProbes = int.MaxValue });
         var victim = await FindAsync(cluster, Role.InCharge);
         var address = (await victim.ReportAsync(Token)).Silo;

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Tests;
+using Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -17,6 +19,7 @@ public sealed class DeathProofTests
     [InlineData(Port.Full, Port.Closed, false)] // paused for so long that the queue of connections is full
     public async Task Process_has_ended_only_when_both_ports_refuse(Port silo, Port gossip, bool hasEnded)
     {
+        Skipping.Unless(silo != Port.Full || OperatingSystem.IsLinux(), "Only Linux is known to leave a connection unanswered when the queue is full.");
         using var first = new Listener(silo);
         using var second = new Listener(gossip);
         Assert.Equal(hasEnded, await DeathProof.AllRefuseConnectionsAsync([first.Endpoint, second.Endpoint], Token));
@@ -37,9 +40,9 @@ public sealed class DeathProofTests
 
         public Listener(Port port)
         {
-            _socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
             if (port != Port.Closed)
             {
+                _socket.Bind(Endpoint);
                 _socket.Listen(port == Port.Full ? 1 : 16);
             }
 
@@ -57,7 +60,7 @@ public sealed class DeathProofTests
             }
         }
 
-        public EndPoint Endpoint => _socket.LocalEndPoint!;
+        public EndPoint Endpoint { get; } = new IPEndPoint(IPAddress.Loopback, FreePorts.Find(1)[0]);
 
         public void Dispose()
         {

@@ -33,22 +33,49 @@ internal static partial class DiskFlush
     /// </summary>
     private static readonly int[] Unsupported = OperatingSystem.IsWindows() ? [1, 50] : OperatingSystem.IsLinux() ? [22, 38, 95] : [22, 78, 102, 45, 25];
 
+    /// <summary>Whether the platform can be called. A statically linked program cannot load libc by its name.</summary>
+    private static readonly bool CanCall = OperatingSystem.IsWindows() || CanLoadLibc();
+
     /// <summary>Flushes a file.</summary>
-    /// <returns>False if the file system cannot flush files.</returns>
+    /// <returns>False if the file system cannot flush files, or if a failure would go unnoticed.</returns>
     /// <exception cref="DiskFlushException">The flush failed.</exception>
-    public static bool FlushFile(SafeFileHandle file) => Check(Flush(file));
+    public static bool FlushFile(SafeFileHandle file)
+    {
+        if (CanCall)
+        {
+            return Check(Flush(file));
+        }
+
+#pragma warning disable RS0030 // a flush that hides its failure is better than none
+        RandomAccess.FlushToDisk(file);
+#pragma warning restore RS0030
+        return false;
+    }
+
+    /// <summary>Makes the new name of a renamed file durable. On Windows, a flush of the file does that.</summary>
+    /// <inheritdoc cref="FlushDirectory" path="/returns|/exception"/>
+    public static bool FlushRename(string file)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            return FlushDirectory(Path.GetDirectoryName(file)!);
+        }
+
+        using var handle = File.OpenHandle(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        return FlushFile(handle);
+    }
 
     /// <summary>
-    /// Flushes a directory, so that newly created or renamed files survive a power failure. Windows does not need it: NTFS journals its directories, and
+    /// Flushes a directory, so that newly created files survive a power failure. Windows does not need it: NTFS journals its directories, and
     /// flushing a file also makes its directory entry durable.
     /// </summary>
     /// <returns>False if the file system cannot flush directories.</returns>
     /// <exception cref="IOException">The directory cannot be opened, or the flush failed.</exception>
     public static bool FlushDirectory(string path)
     {
-        if (OperatingSystem.IsWindows())
+        if (OperatingSystem.IsWindows() || !CanCall)
         {
-            return true;
+            return CanCall;
         }
 
         var descriptor = Open(path, ReadOnly);
@@ -62,6 +89,19 @@ internal static partial class DiskFlush
 
         using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
         return Flush(directory) is var result and not BadDescriptor && Check(result);
+    }
+
+    private static bool CanLoadLibc()
+    {
+        try
+        {
+            _ = Open("", ReadOnly); // no file has that name
+            return true;
+        }
+        catch (Exception e) when (e is DllNotFoundException or EntryPointNotFoundException)
+        {
+            return false;
+        }
     }
 
     private static bool Check(int error) => error == 0 || (Unsupported.Contains(error) ? false : throw new DiskFlushException(error));

@@ -320,7 +320,7 @@ internal sealed class StoreDirectory : IDisposable
 
         File.Move(temporary, file, overwrite: true);
         beforeStep?.Invoke(DiskStep.FlushDirectory);
-        return DiskFlush.FlushDirectory(path) && canFlush;
+        return DiskFlush.FlushRename(file) && canFlush;
     }
 }
 

@@ -31,7 +31,7 @@ internal static class BackupFiles
             }
 
             File.Move(temporary, path, overwrite: true);
-            DiskFlush.FlushDirectory(directory);
+            DiskFlush.FlushRename(path);
             return result;
         }
         catch

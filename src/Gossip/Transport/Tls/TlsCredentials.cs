@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -28,6 +29,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
                 $"Tls.{nameof(TlsOptions.CertificateSelector)} returned a certificate without its private key. Load the certificate together with its key.");
         }
 
+        leaf = leaf is not null && OperatingSystem.IsWindows() ? WithStoredKey(leaf) : leaf;
         X509Certificate2Collection authorities = [.. material.Authorities ?? []];
         if (material.AuthoritiesFile is { } roots)
         {
@@ -64,22 +66,22 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
         }
 
         var keyText = key is null ? text : Text(key);
-        var certificateWithKey = password is null
+        return password is null
             ? X509Certificate2.CreateFromPem(text, keyText)
             : X509Certificate2.CreateFromEncryptedPem(text, keyText, password);
-        return OperatingSystem.IsWindows() ? ImportIntoKeyStore(certificateWithKey) : certificateWithKey;
     }
 
     /// <summary>
-    /// Imports the key into the operating system's key store, because TLS on Windows does not accept a key that exists only in the memory of the
-    /// process.
+    /// Imports a key that exists only in the memory of the process into the operating system's key store. TLS on Windows does not accept such a key, which
+    /// every certificate from PEM has.
     /// </summary>
-    private static X509Certificate2 ImportIntoKeyStore(X509Certificate2 certificateWithKey)
+    [SupportedOSPlatform("windows")]
+    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
     {
-        using (certificateWithKey)
-        {
-            return X509CertificateLoader.LoadPkcs12(certificateWithKey.Export(X509ContentType.Pkcs12), null);
-        }
+        using var key = (AsymmetricAlgorithm?)certificate.GetECDsaPrivateKey() ?? certificate.GetRSAPrivateKey();
+        return key is ECDsaCng { Key.IsEphemeral: true } or RSACng { Key.IsEphemeral: true }
+            ? X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null)
+            : certificate;
     }
 
     private static string Text(byte[] file) => Encoding.Latin1.GetString(file);

@@ -23,7 +23,7 @@ internal sealed class WebDialer : IDisposable
             AllowAutoRedirect = false, // the token must not be sent to another server
             ActivityHeadersPropagator = null, // a connection outlives the trace of the call that opened it
             EnableMultipleHttp2Connections = true, // the nodes behind one proxy can need more streams than one HTTP/2 connection allows
-            ConnectCallback = hosts is null ? null : hosts.ConnectAsync,
+            ConnectCallback = (context, token) => ConnectAsync(context.DnsEndPoint, hosts, token),
         };
         handler.SslOptions.RemoteCertificateValidationCallback = options.ServerCertificateValidation;
         handler.SslOptions.CertificateRevocationCheckMode = options.RevocationMode;
@@ -33,6 +33,13 @@ internal sealed class WebDialer : IDisposable
     public ILinkOpening Dial(NodeEndpoint peer) => new Opening(this, peer);
 
     public void Dispose() => _client.Dispose();
+
+    private static async ValueTask<Stream> ConnectAsync(DnsEndPoint server, WebHosts? hosts, CancellationToken cancellationToken)
+    {
+        var lookup = hosts?.ResolveAsync(server.Host, cancellationToken) ?? Dns.GetHostAddressesAsync(server.Host, cancellationToken);
+        var socket = await QuickRefusal.ConnectAsync(await lookup.ConfigureAwait(false), server.Port, cancellationToken).ConfigureAwait(false);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
 
     private async ValueTask<IByteLink> OpenAsync(NodeEndpoint peer, CancellationToken cancellationToken) =>
         peer.Web!.IsWebSocket

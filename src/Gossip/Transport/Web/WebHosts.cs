@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Gossip.Transport;
 
-/// <summary>Opens the TCP connections for URLs with the node's own DNS servers. The URL keeps its host name, so TLS checks that name.</summary>
+/// <summary>Resolves the hosts of URLs with the node's own DNS servers. The URL keeps its host name, so TLS checks that name.</summary>
 /// <param name="own">Asks the node's DNS servers.</param>
 /// <param name="system">Asks the system's resolver. The URLs of members, and the machine's proxy, can have names that only the system knows.</param>
 /// <param name="time">The clock.</param>
@@ -11,22 +11,6 @@ internal sealed class WebHosts(HostLookup own, HostLookup system, TimeProvider t
 {
     /// <summary>How long the node's servers may take before the system is asked, too. It is half the timeout of a dial.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
-
-    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
-    {
-        var addresses = await ResolveAsync(context.DnsEndPoint.Host, cancellationToken).ConfigureAwait(false);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(addresses, context.DnsEndPoint.Port, cancellationToken).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 
     /// <exception cref="SocketException">The host has no address.</exception>
     public async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Runtime.Loader;
 using Gossip.Agreement;
 using Xunit;
 
@@ -15,6 +16,18 @@ public sealed class DiskFlushTests
         Assert.True(DiskFlush.FlushDirectory(Path.GetTempPath()));
         Assert.False(DiskFlush.FlushDirectory("/proc"));
         Assert.Throws<IOException>(() => DiskFlush.FlushDirectory(_path));
+    }
+
+    [Fact]
+    public void Program_that_cannot_load_libc_reports_unsafe_flushes()
+    {
+        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no libc.");
+        var flush = new WithoutLibraries().LoadFromAssemblyPath(typeof(DiskFlush).Assembly.Location).GetType(typeof(DiskFlush).FullName!)!;
+        using var file = File.OpenHandle(_path, FileMode.CreateNew, FileAccess.Write, options: FileOptions.DeleteOnClose);
+
+        Assert.False((bool)flush.GetMethod(nameof(DiskFlush.FlushFile))!.Invoke(null, [file])!);
+        Assert.False((bool)flush.GetMethod(nameof(DiskFlush.FlushDirectory))!.Invoke(null, [Path.GetTempPath()])!);
+        Assert.True(DiskFlush.FlushFile(file));
     }
 
     [Fact]
@@ -37,5 +50,11 @@ public sealed class DiskFlushTests
             File.SetUnixFileMode(_path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             Directory.Delete(_path);
         }
+    }
+
+    /// <summary>Loads no native library, as a statically linked program.</summary>
+    private sealed class WithoutLibraries : AssemblyLoadContext
+    {
+        protected override nint LoadUnmanagedDll(string unmanagedDllName) => throw new DllNotFoundException(unmanagedDllName);
     }
 }

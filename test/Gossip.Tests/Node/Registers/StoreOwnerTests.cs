@@ -15,6 +15,7 @@ public sealed class StoreOwnerTests : IDisposable
     [Fact]
     public async Task Node_with_a_new_address_keeps_its_identity_and_its_table()
     {
+        LoopbackNode.SkipWithOneLoopbackAddress();
         NodeId id;
         await using (var first = await StartAsync(options => options.BindAddress = "127.0.0.1:0"))
         {
@@ -30,6 +31,7 @@ public sealed class StoreOwnerTests : IDisposable
     [Fact]
     public async Task Member_that_moved_is_found_at_its_new_address()
     {
+        LoopbackNode.SkipWithOneLoopbackAddress();
         await using var cluster = new LocalCluster();
         await using var other = await cluster.AddAsync();
         var options = cluster.Options(options => options.Table = new TableOptions { DataDirectory = _directory, Founding = TableFounding.Never });
