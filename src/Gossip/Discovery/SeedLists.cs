@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Globalization;
 using Gossip.Primitives;
 using Microsoft.Extensions.Configuration;
@@ -30,7 +31,7 @@ internal sealed class FileSeeds(string path) : ISeedProvider
                 var bytes = new byte[file.Length];
                 var length = await file.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
                 using var reader = new StreamReader(new MemoryStream(bytes, 0, length));
-                return [.. Lines(reader).Select(static line => line.Split('#')[0].Trim()).Where(static line => line.Length > 0)];
+                return new SeedLines([.. TextValue.SplitLines(reader)]);
             }
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
@@ -40,14 +41,12 @@ internal sealed class FileSeeds(string path) : ISeedProvider
     }
 
     public override string ToString() => $"the file '{path}'";
+}
 
-    private static IEnumerable<string> Lines(StreamReader reader)
-    {
-        while (reader.ReadLine() is { } line)
-        {
-            yield return line;
-        }
-    }
+/// <summary>The seeds of a file, with their line numbers for error messages.</summary>
+internal sealed class SeedLines((string Text, int Line)[] entries) : ReadOnlyCollection<string>([.. entries.Select(static entry => entry.Text)])
+{
+    public int LineOf(int index) => entries[index].Line;
 }
 
 /// <summary>Reads seeds from an environment variable.</summary>

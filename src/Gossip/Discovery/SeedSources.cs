@@ -110,7 +110,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
         source.LastAnswer = [.. answer];
         Dictionary<string, string> seeds = new(StringComparer.Ordinal); // by their normalized text
         var malformedCount = 0;
-        foreach (var seed in answer)
+        foreach (var (index, seed) in answer.Index())
         {
             if (GossipAddressParser.TryParse(seed, AddressUse.Dial, out var address, out var problem))
             {
@@ -118,7 +118,8 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
             }
             else if (++malformedCount <= MaxLoggedMalformedSeeds)
             {
-                DiscoveryLog.SeedRefused(logger, source.Name, GossipAddressParser.FormatError(seed, problem));
+                var place = answer is SeedLines lines ? $"line {lines.LineOf(index)} of {source.Name}" : source.Name;
+                DiscoveryLog.SeedRefused(logger, place, GossipAddressParser.FormatError(seed, problem));
             }
         }
 

@@ -147,8 +147,9 @@ public sealed class SeedSourcesTests : IDisposable
 
             await File.WriteAllTextAsync(path, "# the first rack\n10.0.0.1 # old\r\n\n  srv+name\n", Token);
             Assert.Equal(["10.0.0.1", "srv+name"], await sources.QueryAsync(Token));
-            await File.WriteAllTextAsync(path, "10.0.0.2", Token);
+            await File.WriteAllTextAsync(path, "# the second rack\r\n10.0.0.2\n\nhost:port", Token);
             Assert.Equal(["10.0.0.2"], await sources.QueryAsync(Token));
+            Assert.Equal(1, _log.Count($"line 4 of the file '{path}' was left out: 'host:port' is not a valid address"));
             File.Delete(path);
             Assert.Equal(["10.0.0.2"], await sources.QueryAsync(Token));
 

@@ -89,6 +89,56 @@ public sealed class GossipConfigurationTests
         Assert.Equal(TimeSpan.FromSeconds(seconds), Read(("StopTimeout", written)).StopTimeout);
 
     [Theory]
+    [InlineData("65536", 65_536)]
+    [InlineData("+100", 100)]
+    [InlineData("100B", 100)]
+    [InlineData("64KiB", 65_536)]
+    [InlineData("\"64 kib\"", 65_536)]
+    [InlineData("1.5MiB", 1_572_864)]
+    [InlineData("8Mi", 8_388_608)]
+    [InlineData("4GiB", 4_294_967_296)]
+    [InlineData("64kB", 64_000)]
+    [InlineData("2GB", 2_000_000_000)]
+    public void Size_is_read_in_each_usual_notation(string written, long bytes) =>
+        Assert.Equal(bytes, Read(("Messaging:HandlerBytes", written)).Messaging.HandlerBytes);
+
+    /// <summary>The manual says which options are sizes, so a new one is tested too.</summary>
+    [Fact]
+    public void Every_documented_size_takes_a_unit()
+    {
+        var (part, sizes) = ("", 0);
+        foreach (var line in Wire.RepositoryFile.Read("docs", "configuration.md").Split('\n'))
+        {
+            part = line.StartsWith("## ", StringComparison.Ordinal) ? line[3..].Trim().Replace("Options", "", StringComparison.Ordinal) : part;
+            var holder = typeof(GossipOptions).GetProperty(part);
+            if (line.Split('`') is ["| ", var name, ..] && line.Contains("bytes", StringComparison.Ordinal)
+                && (holder?.PropertyType ?? typeof(GossipOptions)).GetProperty(name) is { PropertyType.IsValueType: true } property)
+            {
+                var options = Read((holder is null ? name : $"{part}:{name}", "2KiB"));
+                Assert.Equal("2048", $"{property.GetValue(holder?.GetValue(options) ?? options)}");
+                sizes++;
+            }
+        }
+
+        Assert.True(sizes >= 10, $"{sizes} sizes");
+    }
+
+    [Theory]
+    [InlineData("wan")]
+    [InlineData("2")]
+    public void Choice_is_read_from_its_name_or_number(string written) => Assert.Equal(GossipProfile.Wan, Read(("Profile", written)).Profile);
+
+    [Fact]
+    public void Undefined_choice_from_code_is_refused()
+    {
+        var options = new GossipOptions { Client = true, Tls = new TlsOptions { PeerName = "node.example" } };
+        options.Tls.RevocationMode = options.Web.RevocationMode = (System.Security.Cryptography.X509Certificates.X509RevocationMode)7;
+        Assert.Equal(
+            ["Tls.RevocationMode is 7: choose NoCheck, Online, Offline.", "Web.RevocationMode is 7: choose NoCheck, Online, Offline."],
+            GossipOptionsValidator.Check(options));
+    }
+
+    [Theory]
     [InlineData("StopTimeout", "0:10", "10s")]
     [InlineData("StopTimeout", "soon", "10s")]
     [InlineData("StopTimeout", "NaN s", "10s")]
@@ -97,6 +147,21 @@ public sealed class GossipConfigurationTests
     [InlineData("TcpOnly", "maybe", "true or false")]
     [InlineData("MaxMembers", "1,000", "a whole number")]
     [InlineData("Profile", "Fast", "Lan, Local, Wan")]
+    [InlineData("Profile", "Lan,Wan", "one of Lan, Local, Wan")]
+    [InlineData("Profile", "3", "one of Lan, Local, Wan")]
+    [InlineData("Table:Founding", "Expect,Single", "one of")]
+    [InlineData("Table:Founding", "-1", "one of")]
+    [InlineData("Table:VersionFloor", "None, Clock", "one of")]
+    [InlineData("Tls:RevocationMode", "NoCheck,Online", "one of")]
+    [InlineData("Web:RevocationMode", "Online,Online", "one of")]
+    [InlineData("MaxMembers", "1KiB", "a whole number")]
+    [InlineData("MaxMetadataBytes", "64K", "64KiB")]
+    [InlineData("MaxMetadataBytes", "KiB", "64KiB")]
+    [InlineData("MaxMetadataBytes", "1.1KiB", "a whole number of bytes")]
+    [InlineData("MaxMetadataBytes", "1,5KiB", "a whole number of bytes")]
+    [InlineData("MaxMetadataBytes", "-1KiB", "a whole number of bytes")]
+    [InlineData("MaxMetadataBytes", "4GiB", "up to 2147483647")]
+    [InlineData("Messaging:HandlerBytes", "79228162514264337593543950335GiB", "up to 9223372036854775807")]
     [InlineData("Table", "Single", "write true")]
     [InlineData("Web", "false", "write true")]
     [InlineData("Metadata", "region=eu", "Gossip:Metadata:name")]
@@ -157,7 +222,7 @@ public sealed class GossipConfigurationTests
     [InlineData("Seed:0", "Gossip:Seeds")]
     [InlineData("encryptionKey", "Gossip:EncryptionKeys")]
     [InlineData("Table:Directory", "Gossip:Table:DataDirectory")]
-    [InlineData("Listener:Urls", "write Gossip:Listener:Url,")]
+    [InlineData("Listener:Urls", "Did you mean Gossip:Listener:Url?")]
     [InlineData("AllowedNetworks", "protects nothing")]
     public void Unknown_key_is_logged_with_the_nearest_option(string key, string nearest)
     {

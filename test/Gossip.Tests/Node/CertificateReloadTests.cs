@@ -90,6 +90,28 @@ public sealed class CertificateReloadTests : IDisposable
         string Refusal() => Assert.Throws<GossipOptionsException>(() => GossipNode.Create(new GossipOptions { Tls = options })).Message;
     }
 
+    [Theory]
+    [InlineData("certificate", 3, "*", "line 4 of '{0}' has a character that is not base64")]
+    [InlineData("key", 2, "*", "line 3 of '{0}' has a character that is not base64")]
+    [InlineData("key", 2, "A", "line 2 of '{0}' begins a PEM block that is cut short")]
+    [InlineData("authorities", 1, "-", "line 2 of '{0}' belongs to no PEM block")]
+    public void Syntax_error_in_a_PEM_file_gives_its_line(string damaged, int index, string inserted, string expected)
+    {
+        using var certificate = Authority.Issue();
+        using var key = System.Security.Cryptography.ECDsa.Create();
+        foreach (var (name, pem) in new[] { ("certificate", certificate.ExportCertificatePem()), ("key", key.ExportPkcs8PrivateKeyPem()), ("authorities", Authority.Root.ExportCertificatePem()) })
+        {
+            string[] lines = ["a comment", .. pem.Split('\n')];
+            lines[index] = name == damaged ? inserted + lines[index] : lines[index];
+            Write(name, string.Join("\r\n", lines));
+        }
+
+        var tls = damaged == "authorities" ? Authority.Options() : new TlsOptions { CertificateFile = Named("certificate"), KeyFile = Named("key") };
+        tls.AuthoritiesFile = Named("authorities");
+        var error = Assert.Throws<GossipOptionsException>(() => GossipNode.Create(new GossipOptions { Tls = tls }));
+        Assert.Contains(expected.Replace("{0}", Named(damaged), StringComparison.Ordinal), error.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>All formats of certificate files.</summary>
     [Theory]
     [InlineData("one file")]

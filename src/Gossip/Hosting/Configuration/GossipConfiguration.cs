@@ -40,9 +40,10 @@ internal static partial class GossipConfiguration
             throw new OptionsValidationException(Options.DefaultName, type, result.Failures);
         }
 
-        if (result.Warnings.Count > 0 && getLoggerFactory()?.CreateLogger("Gossip") is { } logger)
+        List<string> warnings = [.. result.Warnings, .. result.UnknownKeys.Select(static key => key.ToString())];
+        if (warnings.Count > 0 && getLoggerFactory()?.CreateLogger("Gossip") is { } logger)
         {
-            foreach (var warning in result.Warnings)
+            foreach (var warning in warnings)
             {
                 Ignored(logger, warning);
             }
@@ -56,7 +57,8 @@ internal static partial class GossipConfiguration
     public static void WarnOfUnknownListenerKeys(OptionSection section) =>
         section.Subsection("Listener", static () => "", static (listener, _) => listener.MarkKnown("Url"));
 
-    private static void Read(OptionSection section, GossipOptions options)
+    /// <summary>Reads the options that nodes, silos and clients share.</summary>
+    public static void Read(OptionSection section, GossipOptions options)
     {
         section.Text(nameof(options.ClusterName), value => options.ClusterName = value);
         section.Text(nameof(options.ServiceId), value => options.ServiceId = value);
@@ -82,9 +84,9 @@ internal static partial class GossipConfiguration
         section.Flag(nameof(options.AllowUpdates), value => options.AllowUpdates = value);
         section.Flag(nameof(options.AllowPlaintext), value => options.AllowPlaintext = value);
         section.List(nameof(options.AllowedNetworks), options.AllowedNetworks, isSecurityOption: true);
-        section.Number<int>(nameof(options.MaxDatagramSize), value => options.MaxDatagramSize = value);
+        section.Size<int>(nameof(options.MaxDatagramSize), value => options.MaxDatagramSize = value);
         section.Number<int>(nameof(options.MaxMembers), value => options.MaxMembers = value);
-        section.Number<int>(nameof(options.MaxMetadataBytes), value => options.MaxMetadataBytes = value);
+        section.Size<int>(nameof(options.MaxMetadataBytes), value => options.MaxMetadataBytes = value);
         section.Duration(nameof(options.StopTimeout), value => options.StopTimeout = value);
         section.Subsection(nameof(options.Table), () => options.Table ??= new TableOptions(), Read, () => options.Table = null);
         section.Subsection(nameof(options.Messaging), () => options.Messaging ??= new MessagingOptions(), Read);
@@ -127,23 +129,23 @@ internal static partial class GossipConfiguration
     {
         section.Number<int>(nameof(messaging.HandlerConcurrency), value => messaging.HandlerConcurrency = value);
         section.Number<int>(nameof(messaging.HandlerQueue), value => messaging.HandlerQueue = value);
-        section.Number<long>(nameof(messaging.HandlerBytes), value => messaging.HandlerBytes = value);
-        section.Number<int>(nameof(messaging.MaxMessageBytes), value => messaging.MaxMessageBytes = value);
+        section.Size<long>(nameof(messaging.HandlerBytes), value => messaging.HandlerBytes = value);
+        section.Size<int>(nameof(messaging.MaxMessageBytes), value => messaging.MaxMessageBytes = value);
         section.Number<int>(nameof(messaging.MaxPending), value => messaging.MaxPending = value);
         section.Number<int>(nameof(messaging.SendQueue), value => messaging.SendQueue = value);
-        section.Number<int>(nameof(messaging.RelayBytes), value => messaging.RelayBytes = value);
+        section.Size<int>(nameof(messaging.RelayBytes), value => messaging.RelayBytes = value);
         section.Duration(nameof(messaging.BroadcastWindow), value => messaging.BroadcastWindow = value);
-        section.Number<int>(nameof(messaging.BroadcastBytes), value => messaging.BroadcastBytes = value);
-        section.Number<int>(nameof(messaging.CompressAbove), value => messaging.CompressAbove = value);
-        section.Number<int>(nameof(messaging.MaxInflatedSize), value => messaging.MaxInflatedSize = value);
+        section.Size<int>(nameof(messaging.BroadcastBytes), value => messaging.BroadcastBytes = value);
+        section.Size<int>(nameof(messaging.CompressAbove), value => messaging.CompressAbove = value);
+        section.Size<int>(nameof(messaging.MaxInflatedSize), value => messaging.MaxInflatedSize = value);
     }
 
     private static void Read(OptionSection section, StreamingOptions streaming)
     {
         section.Number<int>(nameof(streaming.MaxStreams), value => streaming.MaxStreams = value);
         section.Number<int>(nameof(streaming.MaxStreamsPerPeer), value => streaming.MaxStreamsPerPeer = value);
-        section.Number<int>(nameof(streaming.Window), value => streaming.Window = value);
-        section.Number<int>(nameof(streaming.SendBuffer), value => streaming.SendBuffer = value);
+        section.Size<int>(nameof(streaming.Window), value => streaming.Window = value);
+        section.Size<int>(nameof(streaming.SendBuffer), value => streaming.SendBuffer = value);
     }
 
     [LoggerMessage(28, LogLevel.Warning, "A part of the configuration has no effect: {Problem}")]

@@ -15,24 +15,26 @@ internal sealed class OptionSection
     private readonly HashSet<string> _known = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, IConfigurationSection> _children;
 
-    private OptionSection(IConfiguration section, string path, List<string> failures, List<string> warnings)
+    private OptionSection(IConfiguration section, string path, OptionSection? parent)
     {
-        (_path, Failures, Warnings) = (path, failures, warnings);
+        (_path, Failures, Warnings, UnknownKeys) = (path, parent?.Failures ?? [], parent?.Warnings ?? [], parent?.UnknownKeys ?? []);
         _children = section.GetChildren().ToDictionary(static child => child.Key, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>One message for each value that cannot be parsed. Each message says what to write instead.</summary>
     public List<string> Failures { get; }
 
-    /// <summary>One message for each key that has no effect. For an unknown key, the message suggests an option with a similar name, if there is one.</summary>
+    /// <summary>One message for each option whose value has no effect.</summary>
     public List<string> Warnings { get; }
+
+    public List<UnknownKey> UnknownKeys { get; }
 
     /// <summary>Reads a section with all its subsections.</summary>
     public static OptionSection Read(IConfigurationSection section, Action<OptionSection> read)
     {
-        var root = new OptionSection(section, section.Path, [], []);
+        var root = new OptionSection(section, section.Path, null);
         read(root);
-        root.WarnOfUnknownKeys();
+        root.CollectUnknownKeys();
         return root;
     }
 
@@ -61,10 +63,14 @@ internal sealed class OptionSection
     public void Number<T>(string key, Action<T> set)
         where T : struct, IBinaryInteger<T> => Value<T>(key, TextValue.TryParseInteger, set, "a whole number, such as 1400");
 
+    public void Size<T>(string key, Action<T> set)
+        where T : struct, IBinaryInteger<T>, IMinMaxValue<T> =>
+        Value<T>(key, TextValue.TryParseSize, set, $"a whole number of bytes up to {T.MaxValue}, such as 1400, 64KiB, 8MiB or 1GiB");
+
     public void Duration(string key, Action<TimeSpan> set) => Value<TimeSpan>(key, TextValue.TryParseDuration, set, "for example 10s, 5m or 00:00:10");
 
     public void Choice<T>(string key, Action<T> set)
-        where T : struct, Enum => Value<T>(key, TextValue.TryParseEnum, set, string.Join(", ", Enum.GetNames<T>()));
+        where T : struct, Enum => Value<T>(key, TextValue.TryParseEnum, set, $"one of {string.Join(", ", Enum.GetNames<T>())}");
 
     /// <summary>Reads a list, given either as numbered keys (<c>Seeds:0</c>, <c>Seeds:1</c>) or as one value with separators.</summary>
     /// <param name="key">The option.</param>
@@ -167,9 +173,9 @@ internal sealed class OptionSection
         // An empty environment variable counts as unset.
         if (option.Value is not "" || option.GetChildren().Any())
         {
-            var subsection = new OptionSection(option, Path(key), Failures, Warnings);
+            var subsection = new OptionSection(option, Path(key), this);
             read(subsection, get());
-            subsection.WarnOfUnknownKeys();
+            subsection.CollectUnknownKeys();
         }
     }
 
@@ -212,14 +218,12 @@ internal sealed class OptionSection
 
     private string Path(string key) => _path.Length == 0 ? key : ConfigurationPath.Combine(_path, key);
 
-    private void WarnOfUnknownKeys()
+    private void CollectUnknownKeys()
     {
         foreach (var key in _children.Keys.Where(key => !_known.Contains(key)))
         {
             var nearest = _known.MinBy(known => SpellingSuggestion.Distance(key, known))!;
-            Warnings.Add(
-                $"{Path(key)} is not an option, "
-                + $"and has no effect{(SpellingSuggestion.IsNear(key, nearest) ? $": write {Path(nearest)}, if you mean that option" : "")}.");
+            UnknownKeys.Add(new(Path(key), SpellingSuggestion.IsNear(key, nearest) ? Path(nearest) : null));
         }
     }
 }

@@ -58,10 +58,14 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             $"{nameof(options.MaxMetadataBytes)} is {options.MaxMetadataBytes}: choose {MinMetadataBytes} to {MaxMetadataBytes} bytes.");
         Require(options.StopTimeout > TimeSpan.Zero && options.StopTimeout <= MaxStopTimeout, failures,
             $"{nameof(options.StopTimeout)} is {options.StopTimeout}: choose more than zero and at most an hour.");
-        Require(Enum.IsDefined(options.Profile), failures,
-            $"{nameof(options.Profile)} is {options.Profile}: choose {string.Join(", ", Enum.GetNames<GossipProfile>())}.");
+        CheckChoice(nameof(options.Profile), options.Profile, failures);
+        CheckChoice($"{nameof(options.Tls)}.{nameof(TlsOptions.RevocationMode)}", options.Tls?.RevocationMode ?? default, failures);
+        CheckChoice($"{nameof(options.Web)}.{nameof(WebOptions.RevocationMode)}", options.Web?.RevocationMode ?? default, failures);
         return failures.ConvertAll(static failure => UntrustedText.Clean(failure)); // some messages quote a file or an environment variable
     }
+
+    private static void CheckChoice<T>(string option, T value, List<string> failures)
+        where T : struct, Enum => Require(Enum.IsDefined(value), failures, $"{option} is {value}: choose {string.Join(", ", Enum.GetNames<T>())}.");
 
     private static void CheckNames(GossipOptions options, List<string> failures)
     {

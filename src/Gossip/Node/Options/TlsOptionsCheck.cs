@@ -36,7 +36,7 @@ internal static class TlsOptionsCheck
 
         try
         {
-            TlsCredentials.Load(TlsMaterial.Read(tls), tls.Password);
+            TlsCredentials.Load(TlsMaterial.Read(tls), tls);
         }
         catch (Exception e) // user callbacks may throw any exception
         {

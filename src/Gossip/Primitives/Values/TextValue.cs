@@ -21,6 +21,15 @@ internal static partial class TextValue
     private const string NonSpaceSeparators = ",;\r\n";
     private const char AddressSeparator = '|';
 
+    private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+    /// <summary>The units of IEC 80000-13, and their short forms in Kubernetes. A bare K, M or G is 1024 to Docker and 1000 to others, so it is none.</summary>
+    private static readonly (string Unit, int Bytes)[] SizeUnits =
+    [
+        ("B", 1), ("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("Ki", 1 << 10), ("Mi", 1 << 20), ("Gi", 1 << 30),
+        ("kB", 1_000), ("MB", 1_000_000), ("GB", 1_000_000_000),
+    ];
+
     private static readonly (string Unit, double Seconds)[] Units = [("ms", 0.001), ("s", 1), ("m", 60), ("min", 60), ("h", 3600)];
 
     /// <summary>Removes spaces and quotation marks around a value.</summary>
@@ -66,6 +75,18 @@ internal static partial class TextValue
             .OfType<string>()
             .SelectMany(value => SplitList(value, commasOnly));
 
+    /// <summary>Gets the entries of a file that has one on each line, with their line numbers from 1. A '#' begins a comment.</summary>
+    public static IEnumerable<(string Text, int Line)> SplitLines(TextReader file)
+    {
+        for (var number = 1; file.ReadLine() is { } line; number++)
+        {
+            if (line.Split('#')[0].Trim() is { Length: > 0 } text)
+            {
+                yield return (text, number);
+            }
+        }
+    }
+
     public static bool TryParseBoolean(string text, out bool flag)
     {
         flag = text.ToUpperInvariant() is "TRUE" or "YES" or "ON" or "1";
@@ -85,7 +106,7 @@ internal static partial class TextValue
             return text.AsSpan().Count(':') > 1 && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out duration);
         }
 
-        var digits = text.AsSpan().TrimEnd("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ");
+        var digits = text.AsSpan().TrimEnd(Letters);
         var unit = text[digits.Length..];
         var seconds = unit.Length == 0 ? 1 : Units.FirstOrDefault(known => known.Unit.Equals(unit, StringComparison.OrdinalIgnoreCase)).Seconds;
         if (seconds == 0
@@ -102,8 +123,23 @@ internal static partial class TextValue
     public static bool TryParseInteger<T>(string text, out T number)
         where T : struct, IBinaryInteger<T> => T.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
 
+    /// <summary>Parses a whole number of bytes that fits the type. <c>65536</c>, <c>64KiB</c> and <c>0.0625 MiB</c> are the same size.</summary>
+    public static bool TryParseSize<T>(string text, out T size)
+        where T : struct, IBinaryInteger<T>
+    {
+        var digits = text.AsSpan().TrimEnd(Letters);
+        var unit = text[digits.Length..];
+        var factor = SizeUnits.FirstOrDefault(known => known.Unit.Equals(unit, StringComparison.OrdinalIgnoreCase)).Bytes;
+        return factor > 0 && decimal.TryParse(digits.TrimEnd(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
+            && number <= long.MaxValue
+            ? T.TryParse((number * factor).ToString(CultureInfo.InvariantCulture), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out size)
+            : TryParseInteger(text, out size);
+    }
+
+    /// <summary>Parses one name or its number. <see cref="Enum"/> would combine the bits of <c>A,B</c>, which can give a third choice.</summary>
     public static bool TryParseEnum<T>(string text, out T choice)
-        where T : struct, Enum => Enum.TryParse(text, ignoreCase: true, out choice) && Enum.IsDefined(choice);
+        where T : struct, Enum =>
+        Enum.TryParse(text, ignoreCase: true, out choice) && Enum.IsDefined(choice) && !text.Contains(',', StringComparison.Ordinal);
 
     /// <summary>
     /// Matches a variable. In the form <c>$NAME</c>, without brackets, the name must be in capitals, because other texts may contain a '$' as well.

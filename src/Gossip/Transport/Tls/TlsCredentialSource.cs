@@ -25,7 +25,7 @@ internal sealed class TlsCredentialSource
         try
         {
             var material = TlsMaterial.Read(options);
-            _current = TlsCredentials.Load(material, options.Password);
+            _current = TlsCredentials.Load(material, options);
             _lastFingerprint = material.Fingerprint();
         }
         catch (Exception e) // the user's selector callbacks can throw anything
@@ -55,7 +55,7 @@ internal sealed class TlsCredentialSource
             fingerprint = material.Fingerprint();
             if (fingerprint != _lastFingerprint)
             {
-                _current = TlsCredentials.Load(material, _options.Password);
+                _current = TlsCredentials.Load(material, _options);
                 TlsLog.CertificateChanged(
                     _logger, _current.CertificateContext?.TargetCertificate.Subject, _current.CertificateContext?.TargetCertificate.NotAfter);
             }
