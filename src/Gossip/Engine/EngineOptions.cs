@@ -1,4 +1,5 @@
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Engine;
 
@@ -10,6 +11,9 @@ internal sealed record EngineOptions
     public required NodeEndpoint Endpoint { get; init; }
 
     public required ulong ClusterHash { get; init; }
+
+    /// <summary>The names that explain a join refused for its cluster. Null with keys, because the engine then gets no packet of another cluster.</summary>
+    public ClusterNames? Names { get; init; }
 
     public required ProtocolTiming Timing { get; init; }
 

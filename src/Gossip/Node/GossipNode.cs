@@ -65,7 +65,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Keys = new GossipKeys(KeyRing.Parse(options.EncryptionKeys), distributor);
         distributor.Serve(Keys, options.AllowKeyChanges);
         _explanations = new Explanations(_context, Messages.Service);
-        _activities = new Activities(_context, Messages.Service);
+        _activities = new Activities(_context, Messages.Service, options.Profile);
         _updates = new RemoteUpdates(_context, Messages.Service);
         _updates.Serve(options.AllowUpdates, options.MaxMetadataBytes);
     }

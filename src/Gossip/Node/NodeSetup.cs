@@ -40,7 +40,7 @@ internal static class NodeSetup
             plan.Sockets,
             plan,
             keys,
-            new SealScope(options.ClusterName, options.ServiceId),
+            new ClusterNames(options.ClusterName, options.ServiceId),
             SeedLookup.CreateResolver(options.DnsServers, time, random.NextUInt64()),
             SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger),
             onFailed);
@@ -121,6 +121,7 @@ internal static class NodeSetup
         Self = identity.Instance,
         Endpoint = identity.Endpoint,
         ClusterHash = identity.ClusterHash,
+        Names = isSealed ? null : new ClusterNames(options.ClusterName, options.ServiceId),
         Timing = ProtocolTiming.For(options.Profile).WithSilenceTimeout(options.SilenceTimeout),
         RandomSeed = randomSeed,
         Traits = options switch

@@ -13,10 +13,11 @@ internal sealed class Activities
 
     private readonly NodeContext _node;
     private readonly MessagingService _messages;
+    private readonly GossipProfile _profile;
 
-    public Activities(NodeContext node, MessagingService messages)
+    public Activities(NodeContext node, MessagingService messages, GossipProfile profile)
     {
-        (_node, _messages) = (node, messages);
+        (_node, _messages, _profile) = (node, messages, profile);
         messages.Handlers.Add(ActivityMessageType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(Capture().Encode())));
     }
 
@@ -46,6 +47,7 @@ internal sealed class Activities
             Probed = runtime.Probes.Probed,
             RoundTrip = runtime.Probes.RoundTrip,
             Time = _node.TimeProvider.GetUtcNow(),
+            Profile = _profile,
         };
     }
 }

@@ -39,6 +39,9 @@ public sealed partial record NodeActivity
     /// <summary>The time of the snapshot by the node's clock, or null if the node's library version does not report it.</summary>
     public DateTimeOffset? Time { get; init; }
 
+    /// <summary>The node's <see cref="GossipOptions.Profile"/>, or null if the node's library version does not report it.</summary>
+    public GossipProfile? Profile { get; init; }
+
     [Field(7, IsOptional = true)]
     private NodeId ProbedId { get => Probed ?? default; init => Probed = value.IsNone ? null : value; }
 
@@ -51,6 +54,10 @@ public sealed partial record NodeActivity
         get => (ulong)(Time?.UtcTicks ?? 0);
         init => Time = value > 0 && value <= (ulong)DateTime.MaxValue.Ticks ? new DateTimeOffset((long)value, TimeSpan.Zero) : null;
     }
+
+    /// <summary>One more than the profile's number, because an absent field reads as 0.</summary>
+    [Field(10)]
+    private int ProfileNumber { get => (int?)Profile + 1 ?? 0; init => Profile = (GossipProfile)(value - 1) is var read && Enum.IsDefined(read) ? read : null; }
 
     internal byte[] Encode() => WireEncoding.Encode(this, Write);
 

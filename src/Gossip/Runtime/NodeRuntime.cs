@@ -32,7 +32,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
         (_clients, Services) = (clients, [clients]);
         (_setup, Identity, Views, _time, _logger, Stopped) = (setup, setup.Identity, views, time, logger, _stop.Token);
         _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
-        _transport = new SealedTransport(setup.Transport, setup.Keys, setup.SealScope, SealCapacity.For(setup.Engine.MaxMembers), _report, time);
+        var inquiry = new ClusterInquiry(setup.Transport, setup.Keys, setup.Names, () => Identity.Instance, _report.OnOtherCluster);
+        var scope = new SealScope(setup.Names.ClusterName, setup.Names.ServiceId);
+        _transport = new SealedTransport(setup.Transport, setup.Keys, scope, SealCapacity.For(setup.Engine.MaxMembers), _report, time) { Inquiry = inquiry };
         Pump = new Pump(_transport, setup.Engine, time)
         {
             ViewChanged = OnViewChanged,
@@ -41,7 +43,10 @@ internal sealed class NodeRuntime : IAsyncDisposable
             Failed = OnPumpFailed,
         };
         _transport.Targets = new DatagramTargets(time, Pump.OnDatagramsUsed);
-        Joiner = new Joiner(Pump, _joins, setup.Resolver, () => Identity.Endpoint, time);
+        Joiner = new Joiner(Pump, _joins, setup.Resolver, () => Identity.Endpoint, time)
+        {
+            ExplainKeyMismatch = (endpoint, token) => inquiry.ExplainAsync(endpoint, setup.Engine.Timing.JoinTimeout, time, token),
+        };
         Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, setup.Engine.IsClient ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
     }
 

@@ -3,6 +3,7 @@ using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Security;
 using Gossip.Transport;
+using Gossip.Wire;
 
 namespace Gossip.Runtime;
 
@@ -14,7 +15,7 @@ namespace Gossip.Runtime;
 /// <param name="Sockets">The sockets. A node on a network in memory opens none.</param>
 /// <param name="Dialer">Opens connections to URLs.</param>
 /// <param name="Keys">The keys that encrypt the packets.</param>
-/// <param name="SealScope">The cluster for which the keys are derived.</param>
+/// <param name="Names">The names of the cluster, for which the keys are derived.</param>
 /// <param name="Resolver">Resolves the names of seeds.</param>
 /// <param name="SeedSources">The providers of further seeds.</param>
 /// <param name="OnFailed">Called on the pump when an exception has ended it. It must stop the node.</param>
@@ -26,7 +27,7 @@ internal sealed record RuntimeSetup(
     SocketTransport Sockets,
     IDisposable Dialer,
     GossipKeys Keys,
-    SealScope SealScope,
+    ClusterNames Names,
     SeedResolver Resolver,
     SeedSources SeedSources,
     Action OnFailed);

@@ -44,6 +44,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     /// <summary>Learns of each datagram before it is sealed.</summary>
     public DatagramTargets? Targets { get; set; }
 
+    /// <summary>Explains refused joins. The transport disposes it.</summary>
+    public ClusterInquiry? Inquiry { get; init; }
+
     public NodeEndpoint LocalEndpoint => _inner.LocalEndpoint;
 
     public bool StreamOnly => _inner.StreamOnly;
@@ -215,6 +218,11 @@ internal sealed class SealedTransport : ITransport, ITransportSink
             {
                 CloseUnauthenticated(sealedConnection); // a bogus refusal: this node has sent nothing here that the peer could refuse
             }
+            else if (header.ClusterHash == ClusterInquiry.ClusterHash)
+            {
+                CloseUnauthenticated(sealedConnection); // first, so that the next join does not use a connection that the peer is closing
+                Inquiry?.OnRefused(sealedConnection.Peer);
+            }
 
             return;
         }
@@ -235,6 +243,14 @@ internal sealed class SealedTransport : ITransport, ITransportSink
             {
                 sealedConnection.IsTrusted = true;
                 await Sink.OnFrameAsync(sealedConnection, buffer.AsMemory(0, packet.Length - SealFormat.Overhead), cancellationToken).ConfigureAwait(false);
+            }
+            else if (Inquiry is not null && Inquiry.TryReceive(connection, header, packet.Span, out var explanation))
+            {
+                CloseUnauthenticated(sealedConnection);
+                if (explanation is not null && TryReportMismatch(sealedConnection)) // further joins on this connection get no answer
+                {
+                    Inquiry.Complete(sealedConnection.Peer, explanation);
+                }
             }
             else
             {
@@ -257,6 +273,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var sealedConnection = Wrap(connection);
         _connections.TryRemove(connection.Id, out _);
         Sink.OnDisconnected(sealedConnection, error);
+        Inquiry?.OnLost(connection.Peer);
     }
 
     public void OnFrameUndeliverable(in NodeEndpoint to, ReadOnlySpan<byte> packet, Exception error)
@@ -264,6 +281,12 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         if (!PacketHeader.TryRead(packet, out var header) || header.Kind == PacketKind.Refusal)
         {
             return; // refusals come from this layer, not from the layers above
+        }
+
+        if (header.ClusterHash == ClusterInquiry.ClusterHash)
+        {
+            Inquiry?.OnLost(to);
+            return;
         }
 
         if (header.KeyId == 0)
@@ -307,6 +330,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     public async ValueTask DisposeAsync()
     {
         await _inner.DisposeAsync().ConfigureAwait(false);
+        Inquiry?.Dispose();
         _datagramSealer.Dispose();
         _streamSealer.Dispose();
         _datagramOpener.Dispose();

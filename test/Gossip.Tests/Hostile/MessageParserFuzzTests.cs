@@ -67,6 +67,7 @@ public sealed class MessageParserFuzzTests
             if (JoinMessage.TryRead(input, out var message) && message.TryReadStatement(GoldenPackets.A, out var statement))
             {
                 Assert.True(statement.Subject == GoldenPackets.A);
+                _ = message.Names;
             }
         });
 

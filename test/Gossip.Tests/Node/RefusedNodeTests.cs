@@ -20,13 +20,16 @@ public sealed class RefusedNodeTests
     /// <summary>The options that differ, the failure of the join, and the log messages of both sides.</summary>
     public static TheoryData<string, Action<GossipOptions>, Action<GossipOptions>, JoinFailure, string, string> Cases => new()
     {
-        { "another key", options => options.EncryptionKeys.Add(ClusterKey), options => options.EncryptionKeys.Add(SealBench.OtherKey), JoinFailure.KeyMismatch, "Compare EncryptionKeys", "EncryptionKeys" },
-        { "no key", options => options.EncryptionKeys.Add(ClusterKey), _ => { }, JoinFailure.KeyMismatch, "Compare EncryptionKeys", "it is not encrypted" },
+        { "another key", options => options.EncryptionKeys.Add(ClusterKey), options => options.EncryptionKeys.Add(SealBench.OtherKey), JoinFailure.KeyMismatch, "does not have this node's key", "EncryptionKeys" },
+        { "no key", options => options.EncryptionKeys.Add(ClusterKey), _ => { }, JoinFailure.KeyMismatch, "has a key, and this node has none", "it is not encrypted" },
         { "a key where there is none", _ => { }, options => options.EncryptionKeys.Add(ClusterKey), JoinFailure.KeyMismatch, "Compare EncryptionKeys", "EncryptionKeys" },
         { "the same bytes for another cipher", options => options.EncryptionKeys.Add(ClusterKey), options => options.EncryptionKeys.Add("chacha20-poly1305:" + ClusterKey), JoinFailure.KeyMismatch, "Compare EncryptionKeys", "EncryptionKeys" },
-        { "another cluster, sealed", options => options.EncryptionKeys.Add(ClusterKey), options => { options.EncryptionKeys.Add(ClusterKey); options.ClusterName = "another"; }, JoinFailure.KeyMismatch, "ClusterName", "ClusterName" },
-        { "another cluster", _ => { }, options => options.ClusterName = "another", JoinFailure.ClusterMismatch, "ClusterName", "it belongs to another cluster" },
-        { "another service", _ => { }, options => options.ServiceId = "another", JoinFailure.ClusterMismatch, "ServiceId", "it belongs to another cluster" },
+        { "another key and another cluster", In("shop", "", ClusterKey), In("another", "", SealBench.OtherKey), JoinFailure.KeyMismatch, "does not have this node's key", "which this node does not have" },
+        { "another cluster, sealed", In("shop", "", ClusterKey), In("another", "", ClusterKey), JoinFailure.KeyMismatch, "the key is right, but the node there belongs to another cluster: its ClusterName is 'shop', and this node's is 'another'.", "its ClusterName is 'another', and this node's is 'shop'." },
+        { "another service, sealed", In("shop", "eu", ClusterKey), In("shop", "", ClusterKey), JoinFailure.KeyMismatch, "another cluster: its ServiceId is 'eu', and this node's is ''.", "its ServiceId is '', and this node's is 'eu'." },
+        { "another cluster", In("shop", ""), In("another", ""), JoinFailure.ClusterMismatch, "another cluster: its ClusterName is 'shop', and this node's is 'another'.", "it belongs to another cluster: its ClusterName is 'another', and this node's is 'shop'." },
+        { "another service", In("shop", ""), In("shop", "another"), JoinFailure.ClusterMismatch, "another cluster: its ServiceId is '', and this node's is 'another'.", "it belongs to another cluster: its ServiceId is 'another'" },
+        { "the longest names", In(new('€', 128), new('s', 128)), In("a", "b"), JoinFailure.ClusterMismatch, $"€', and this node's is 'a'; its ServiceId is '{new string('s', 128)}', and", "its ServiceId is 'b'" },
         { "a later protocol", _ => { }, options => options.Versions = new(2, 3), JoinFailure.VersionMismatch, "reads 2 to 3, but the other cluster reads 1", "reads 1, but the other cluster reads 2 to 3" },
         { "an earlier protocol", options => options.Versions = new(2, 3), _ => { }, JoinFailure.VersionMismatch, "reads 1, but the other cluster reads 2 to 3", "reads 2 to 3, but the other cluster reads 1" },
         { "an application version that the host does not accept", options => options.AcceptApplicationVersion = version => version == "1.0", options => options.ApplicationVersion = "2.0", JoinFailure.VersionMismatch, "does not accept '2.0'", "runs application version '2.0'" },
@@ -72,6 +75,15 @@ public sealed class RefusedNodeTests
         Assert.Equal((before, after), (host.View.Local.Instance, newcomer.View.Local.Instance));
         Assert.All(new[] { host, newcomer }, node => Assert.Equal(MemberState.Alive, node.View.Local.State));
     }
+
+    private static Action<GossipOptions> In(string cluster, string service, string? key = null) => options =>
+    {
+        (options.ClusterName, options.ServiceId) = (cluster, service);
+        if (key is not null)
+        {
+            options.EncryptionKeys.Add(key);
+        }
+    };
 
     private static Action<GossipOptions> Tls(X509Certificate2? certificate = null, Action<TlsOptions>? change = null) => options =>
     {

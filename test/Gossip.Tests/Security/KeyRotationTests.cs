@@ -166,7 +166,7 @@ public sealed class KeyRotationTests
         // Its packets can be decrypted, because the old key is not removed yet. It cannot decrypt the answers.
         var result = Assert.Single(await late.JoinAsync([cluster[0].Address()], Cancellation));
         Assert.Equal(JoinFailure.KeyMismatch, result.Failure);
-        Assert.Contains("If keys were changed while this node was down", result.Error!.Message, StringComparison.Ordinal);
+        Assert.Contains("encrypts with a key that this node does not have. If keys were changed while this node was down", result.Error!.Message, StringComparison.Ordinal);
         Assert.Contains("put the current key first", await there.FirstAsync("was refused"), StringComparison.Ordinal);
         Assert.Contains(cluster[0].Keys.Primary!, await here.FirstAsync("cannot decrypt this node's packets"), StringComparison.Ordinal);
         Assert.Single(cluster[0].View.Members);

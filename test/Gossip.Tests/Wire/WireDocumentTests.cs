@@ -88,12 +88,22 @@ public class WireDocumentTests
             ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), "a").Encode()),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
-            ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time }).Encode()),
+            ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time, Profile = GossipProfile.Lan }).Encode()),
             ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
+            ("JoinRequest", JoinBody(MessageKind.JoinRequest)),
+            ("JoinReply", JoinBody(MessageKind.JoinReply)),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             .. Messaging.ClientFanOutTests.Samples(),
             .. LargeStoreBodies(node),
         ];
+    }
+
+    private static byte[] JoinBody(MessageKind kind)
+    {
+        var reader = new WireReader(WireEncoding.Encode(kind, static (ref WireWriter writer, MessageKind kind) =>
+            Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"))));
+        reader.Next();
+        return reader.Bytes.ToArray();
     }
 
     /// <summary>The messages that read a store by key, and those that move it in chunks.</summary>

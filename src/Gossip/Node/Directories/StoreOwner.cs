@@ -82,11 +82,15 @@ internal static class StoreOwner
             : ($"{nameof(GossipOptions.ClusterName)} (in Orleans: ClusterId)", stored.ClusterName, options.ClusterName, options.AllowClusterRename
                 ? "To move the data to the new name, first stop the nodes that still run under the old one. "
                 : $"To move the data to the new name, stop all nodes, and start them with {nameof(GossipOptions.AllowClusterRename)}. ");
+        var also = stored.ServiceId != options.ServiceId && stored.ClusterName != options.ClusterName
+            ? $"Its {nameof(GossipOptions.ClusterName)} differs too: it is '{UntrustedText.Clean(stored.ClusterName, UntrustedText.MaxQuoted)}', "
+                + $"and this node's is '{options.ClusterName}'. "
+            : "";
         storedValue = UntrustedText.Clean(storedValue, UntrustedText.MaxQuoted);
         throw new TableStoreException(
             TableStoreFailure.OfAnotherCluster,
             $"The data directory '{directory.Path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. "
-            + $"Set that option to '{storedValue}' to keep using the data. {otherWay}"
+            + $"Set that option to '{storedValue}' to keep using the data. {also}{otherWay}"
             + $"For a separate cluster, which has none of the data, give this node an empty directory. {DataLoss.OfDirectory}.");
     }
 

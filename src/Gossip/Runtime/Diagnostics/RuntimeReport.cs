@@ -117,6 +117,15 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
         }
     }
 
+    /// <summary>Handles a node that has this node's key, but another cluster name or service id.</summary>
+    public void OnOtherCluster(NodeInstance node, NodeEndpoint from, string difference)
+    {
+        if (_refusalLimit.TryAcquire())
+        {
+            GossipLog.NewcomerRefused(logger, node, from.ToString(), JoinProtocol.DescribeOtherCluster(difference));
+        }
+    }
+
     public void OnKeyMismatch(in NodeEndpoint dialled) => joins.OnKeyMismatch(dialled);
 
     private void OnStateChanged(in EngineEvent change, ClusterView view)

@@ -1,6 +1,7 @@
 using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Security;
 using Gossip.Transport;
 
 namespace Gossip.Runtime;
@@ -12,6 +13,9 @@ namespace Gossip.Runtime;
 internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resolver, Func<NodeEndpoint> self, TimeProvider time)
 {
     private readonly long[] _outcomes = new long[Enum.GetValues<JoinFailure>().Length];
+
+    /// <summary>Finds out whether the key or the cluster's name made the node at an endpoint refuse this one.</summary>
+    public Func<NodeEndpoint, CancellationToken, Task<string>>? ExplainKeyMismatch { get; init; }
 
     /// <summary>The number of attempts by their outcome.</summary>
     public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes =>
@@ -90,7 +94,10 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             var settled = await pending.RequestAsync(
                 endpoint, token => pump.CallAsync((engine, now) => engine.Join(now, endpoint, token), cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
-            return CreateResult(address, endpoint, settled.Status, settled.Subject, settled.Reason);
+            var reason = settled.Status == JoinStatus.KeyMismatch && ExplainKeyMismatch is { } explain
+                ? await explain(endpoint, cancellationToken).ConfigureAwait(false)
+                : settled.Reason;
+            return CreateResult(address, endpoint, settled.Status, settled.Subject, reason);
         }
         catch (GossipStateException)
         {
@@ -115,7 +122,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
                 "a process accepted the connection but did not answer. Check that the port belongs to a gossip node and that both nodes have the same "
                 + "EncryptionKeys. If the remote node sets AllowedNetworks, they must contain this node's address."),
             JoinStatus.ClusterMismatch => (JoinFailure.ClusterMismatch,
-                "the node there belongs to another cluster. Give both the same ClusterName and ServiceId."),
+                $"the node there belongs to another cluster{(reason is null ? "" : $": {reason}")}. Give both the same ClusterName and ServiceId."),
             JoinStatus.VersionMismatch => (JoinFailure.VersionMismatch,
                 $"{reason ?? "the node there does not accept this version"}. Check the library's version and ApplicationVersion on both sides."),
             JoinStatus.Self => (JoinFailure.Self, "it is this node itself. Add the address of another node."),
@@ -127,9 +134,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             JoinStatus.Full => (JoinFailure.Full, "the member table of the node there is full. Raise MaxMembers on every node."),
             JoinStatus.NotReady => (JoinFailure.NotReady,
                 "the node there has not joined its own cluster yet, so it cannot tell whether all members support this node's protocol. This node retries."),
-            JoinStatus.KeyMismatch => (JoinFailure.KeyMismatch,
-                "the two nodes cannot decrypt each other's packets. Compare EncryptionKeys, ClusterName and ServiceId on both sides. "
-                + "If keys were changed while this node was down, put the current key first in its EncryptionKeys."),
+            JoinStatus.KeyMismatch => (JoinFailure.KeyMismatch, reason ?? ClusterInquiry.Unexplained),
             JoinStatus.TokenRefused => (JoinFailure.TokenRefused,
                 "the web server there refuses this node's bearer token. Give every node the same Web.Token. "
                 + "If a proxy requires its own token, exempt this path in the proxy."),

@@ -11,8 +11,8 @@ internal ref struct JoinMessage
     public const int MaxApplicationVersionBytes = 256;
 
     /// <summary>
-    /// The maximum size of a packet with a join message, in bytes. It allows for the longest application version and the longest web address. The configured
-    /// datagram size is not used as the limit, because it may be too small for such a packet.
+    /// The maximum size of a packet with a join message, in bytes. It allows for the names, the longest application version and the longest web address.
+    /// The configured datagram size is not used as the limit, because it may be too small for such a packet.
     /// </summary>
     public const int MaxPacketSize = 1024;
 
@@ -23,8 +23,10 @@ internal ref struct JoinMessage
     private const int StatementField = 5;
     private const int StatusField = 6;
     private const int GenerationField = 7;
+    private const int NamesField = 8;
 
     private ReadOnlySpan<byte> _statement;
+    private ReadOnlySpan<byte> _names;
     private ulong _token;
     private ulong _minVersion;
     private ulong _maxVersion;
@@ -47,6 +49,9 @@ internal ref struct JoinMessage
     /// </summary>
     public readonly ProtocolVersions Versions => new((byte)Math.Min(_minVersion, byte.MaxValue), (byte)Math.Min(_maxVersion, byte.MaxValue));
 
+    /// <summary>The names of the sender's cluster, or null if it has not sent them.</summary>
+    public readonly ClusterNames? Names => ClusterNames.Read(_names);
+
     public static void Write(
         ref WireWriter writer,
         MessageKind kind,
@@ -55,7 +60,8 @@ internal ref struct JoinMessage
         ulong generation,
         ProtocolVersions versions,
         string applicationVersion,
-        in MemberStatement? self)
+        in MemberStatement? self,
+        ClusterNames? names = null)
     {
         var mark = writer.Begin((int)kind);
         writer.Number(TokenField, token);
@@ -69,6 +75,11 @@ internal ref struct JoinMessage
             var inner = writer.Begin(StatementField);
             statement.WriteFields(ref writer);
             writer.End(inner);
+        }
+
+        if (names is not null)
+        {
+            writer.Bytes(NamesField, names.Encode());
         }
 
         writer.End(mark);
@@ -96,6 +107,9 @@ internal ref struct JoinMessage
                     break;
                 case StatementField:
                     message._statement = reader.Bytes;
+                    break;
+                case NamesField:
+                    message._names = reader.Bytes;
                     break;
                 case StatusField:
                     reader.Read(ref message._status);

@@ -37,6 +37,11 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
     }
 
+    /// <summary>Gets the reason why this node refuses a newcomer of another cluster.</summary>
+    /// <param name="difference">How the names differ, or null if the newcomer has not sent its names.</param>
+    public static string DescribeOtherCluster(string? difference) => $"it belongs to another cluster{(difference is null ? "" : $": {difference}")}. "
+        + "Give both nodes the same ClusterName and ServiceId, or remove this node's address from its seeds";
+
     /// <summary>Asks the node at an endpoint to accept this node. An event with the same token reports the result.</summary>
     public void Join(in NodeEndpoint endpoint, long token)
     {
@@ -49,7 +54,15 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         _pending[token] = new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks);
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
         JoinMessage.Write(
-            ref writer, MessageKind.JoinRequest, (ulong)token, default, 0, context.Versions, context.Options.ApplicationVersion, CreateOwnStatement());
+            ref writer,
+            MessageKind.JoinRequest,
+            (ulong)token,
+            default,
+            0,
+            context.Versions,
+            context.Options.ApplicationVersion,
+            CreateOwnStatement(),
+            context.Options.Names);
         context.Packets.SendFrame(ref writer, endpoint);
     }
 
@@ -118,7 +131,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             knownGeneration,
             context.Versions,
             context.Options.ApplicationVersion,
-            status == JoinStatus.Accepted ? CreateOwnStatement() : null);
+            status == JoinStatus.Accepted ? CreateOwnStatement() : null,
+            status == JoinStatus.ClusterMismatch && request.Names is not null ? context.Options.Names : null); // no more bytes than the request had
         context.Packets.Reply(ref writer, source, null);
     }
 
@@ -137,7 +151,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
 
         var status = reply.Status;
-        var reason = status == JoinStatus.VersionMismatch ? GetRefusalReason(reply) : null;
+        var reason = status == JoinStatus.VersionMismatch ? GetRefusalReason(reply) : status == JoinStatus.ClusterMismatch ? CompareNames(reply) : null;
         if (status == JoinStatus.Accepted && GetMismatchReason(reply, "the other node") is { } mismatch)
         {
             (status, reason) = (JoinStatus.VersionMismatch, mismatch); // the host accepted this node, but this node refuses the host
@@ -175,7 +189,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         (knownGeneration, reason) = (0, null);
         if (header.ClusterHash != context.Options.ClusterHash)
         {
-            reason = "it belongs to another cluster. Give both nodes the same ClusterName and ServiceId, or remove this node's address from its seeds";
+            reason = DescribeOtherCluster(CompareNames(request));
             return JoinStatus.ClusterMismatch;
         }
 
@@ -282,6 +296,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         ? DescribeProtocolMismatch(reply)
         : $"the other node, with application version '{UntrustedText.Clean(reply.ApplicationVersion)}', "
             + $"does not accept '{UntrustedText.Clean(context.Options.ApplicationVersion)}', the version of this node";
+
+    private string? CompareNames(in JoinMessage other) => other.Names is { } names ? context.Options.Names?.DescribeDifference(names) : null;
 
     private string DescribeProtocolMismatch(in JoinMessage other) =>
         $"the nodes have no protocol version in common: this node's cluster reads {context.Versions}, but the other cluster reads {other.Versions}";
