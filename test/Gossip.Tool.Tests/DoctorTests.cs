@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -12,10 +13,13 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [Fact]
     public async Task Cluster_that_works_has_no_problem()
     {
-        var result = await cluster.RunAsync("doctor");
+        await cluster.First.Store.SetAsync("used", "yes", cancellationToken: Token);
+        var result = await cluster.RunAsync("doctor", "--timeout", "1m");
 
         Assert.True(result.ExitCode == ExitCode.Success, result.ToString());
         Assert.Contains($"{cluster.Seed} answers", result.Output, StringComparison.Ordinal);
+        Assert.Contains("ok       table: All voters", result.Output, StringComparison.Ordinal);
+        Assert.Contains("ok       locks and store: All voters", result.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -26,7 +30,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         var option = await new ToolRun(["doctor", "--option", "MaxMembers=1"]).EndAsync();
 
         Assert.Equal((ExitCode.Failed, ExitCode.Failed, ExitCode.Usage), (wrong.ExitCode, alone.ExitCode, option.ExitCode));
-        Assert.Contains("Give both the same ClusterName", wrong.Output, StringComparison.Ordinal);
+        Assert.Contains($"its ClusterName is '{cluster.Name}', and this node's is 'another'. Give both the same ClusterName", wrong.Output, StringComparison.Ordinal);
         Assert.Contains("No seed is configured", alone.Output, StringComparison.Ordinal);
         Assert.Contains("--seed 127.0.0.1:11511", alone.Output, StringComparison.Ordinal);
         Assert.Contains("PROBLEM  options: MaxMembers is 1", option.Output, StringComparison.Ordinal);
@@ -43,6 +47,11 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
             var found = await new ToolRun(arguments).EndAsync();
             Assert.True(found.ExitCode == ExitCode.Success, found.ToString());
             Assert.Contains($"{cluster.Seed} answers", found.Output, StringComparison.Ordinal);
+
+            await File.WriteAllTextAsync(file, $"# seeds\n\nhost:port\n{cluster.Seed}", Token);
+            var malformed = await new ToolRun(arguments).EndAsync();
+            Assert.Contains($"PROBLEM  seeds: Line 3 of '{file}': 'host:port' is not a valid address", malformed.Output, StringComparison.Ordinal);
+            Assert.Contains($"{cluster.Seed} answers", malformed.Output, StringComparison.Ordinal);
         }
         finally
         {
@@ -76,6 +85,52 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     }
 
     [Fact]
+    public async Task Wrong_key_is_told_from_a_wrong_name()
+    {
+        var key = GossipKeys.Generate();
+        await using var nodes = new LocalCluster();
+        var seed = LocalCluster.Address(await nodes.AddAsync(options => options.EncryptionKeys.Add(key)));
+
+        var wrongName = await new ToolRun(["doctor", "-s", seed, "-c", "another", "-o", $"EncryptionKeys={key}"]).EndAsync();
+        var wrongKey = await new ToolRun(["doctor", "-s", seed, "-c", nodes.Name, "-o", $"EncryptionKeys={GossipKeys.Generate()}"]).EndAsync();
+
+        Assert.Contains($"the key is right, but the node there belongs to another cluster: its ClusterName is '{nodes.Name}'", wrongName.Output, StringComparison.Ordinal);
+        Assert.Contains("the node there does not have this node's key", wrongKey.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Member_with_another_profile_is_named()
+    {
+        await using var nodes = new LocalCluster();
+        await nodes.FormAsync(2);
+        await nodes.AddAsync(static options => (options.NodeId, options.Profile) = ("far", GossipProfile.Wan));
+        await nodes.FormedAsync();
+
+        var result = await new ToolRun(["doctor", "-s", LocalCluster.Address(nodes[0]), "-c", nodes.Name, "--timeout", "1m"]).EndAsync();
+
+        Assert.Equal(ExitCode.Failed, result.ExitCode);
+        Assert.Matches("PROBLEM  member far.*: Its Profile is Wan, but 2 other members have Local", result.Output);
+        Assert.Contains("Its Profile is Local, but here it is Lan", result.Output, StringComparison.Ordinal);
+        Assert.Contains("note     table: No member has a table", result.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Missing_majority_of_each_register_is_named_with_its_remedy()
+    {
+        await using var broken = new ToolCluster();
+        await broken.InitializeAsync();
+        await broken.Second.Store.SetAsync("used", "yes", cancellationToken: Token);
+        var lost = broken.First.Id;
+        await broken.KillFirstAsync();
+        await broken.Second.WaitForViewAsync(view => view.Find(lost)!.State == MemberState.Dead, Token).InTime();
+
+        var result = await new ToolRun(["doctor", "-s", LocalCluster.Address(broken.Second), "-c", broken.Name, "--timeout", "1s"]).EndAsync();
+
+        Assert.Equal(ExitCode.Failed, result.ExitCode);
+        Assert.Matches("PROBLEM  table: There is no majority.*gossip table recover", result.Output);
+    }
+
+    [Fact]
     public async Task Incompatible_version_is_named()
     {
         Assert.Contains("Check the library's version", await FindProblemAsync(static options => options.Versions = new ProtocolVersions(200, 201)), StringComparison.Ordinal);
@@ -104,8 +159,8 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         var kinds = Enumerable.Repeat(EvidenceKind.DirectProbeTimedOut, lost).Concat(streamFails ? [EvidenceKind.StreamProbeTimedOut] : []);
         var explanation = new Explanation(cluster.First.View.Local, now, [.. kinds.Select(kind => new Evidence(now, kind, cluster.Second.Id))], [], null);
 
-        Assert.Equal(expected, DoctorVerb.FindDatagramProblem(explanation, now)?.Contains("UDP", StringComparison.Ordinal) == true);
-        Assert.Null(DoctorVerb.FindDatagramProblem(explanation, now.AddHours(1)));
+        Assert.Equal(expected, MemberCheck.FindDatagramProblem(explanation, now)?.Contains("UDP", StringComparison.Ordinal) == true);
+        Assert.Null(MemberCheck.FindDatagramProblem(explanation, now.AddHours(1)));
     }
 
     /// <summary>Runs the doctor with a node as seed, and returns the only problem that it finds.</summary>

@@ -20,6 +20,22 @@ internal static class CommonOptions
     public static Option<TimeSpan?> Duration(string name, string description, params string[] aliases) =>
         new(name, aliases) { Description = description, HelpName = "DURATION", CustomParser = ParseDuration };
 
+    /// <summary>Creates an option for one value of an enum. The default parser would also take lists and undefined numbers.</summary>
+    public static Option<T> Choice<T>(string name, string description)
+        where T : struct, Enum => new(name) { Description = description, CustomParser = ParseChoice<T> };
+
+    private static T ParseChoice<T>(ArgumentResult result)
+        where T : struct, Enum
+    {
+        var text = result.Tokens[^1].Value;
+        if (!TextValue.TryParseEnum(text, out T choice))
+        {
+            result.AddError($"'{text}' is not a valid choice: use one of {string.Join(", ", Enum.GetNames<T>())}.");
+        }
+
+        return choice;
+    }
+
     private static TimeSpan? ParseDuration(ArgumentResult result)
     {
         var text = result.Tokens[^1].Value;

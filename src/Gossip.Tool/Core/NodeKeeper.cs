@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -75,6 +76,9 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
             configure(options);
         }
     }
+
+    /// <inheritdoc cref="NodeSettings.ReadApplication"/>
+    public IConfigurationRoot ReadApplicationConfiguration() => settings.ReadApplication(parsed);
 
     /// <summary>Reads the options without starting a node.</summary>
     /// <exception cref="OptionsValidationException">A value is wrong.</exception>

@@ -30,14 +30,41 @@ internal sealed class NodeSettings
         Recursive = true,
     };
 
+    /// <summary>Checks the names in <c>--option</c> while the command line is parsed, so that verbs without a node refuse them too.</summary>
+    public NodeSettings() => _options.Validators.Add(static result =>
+    {
+        foreach (var token in result.Tokens)
+        {
+            var error = Split(token.Value) is var (path, _)
+                ? OptionNames.FindError(path)
+                : $"'{token.Value}' is not a valid option: use NAME=VALUE, as in --option Profile=Wan.";
+            if (error is not null)
+            {
+                result.AddError(UntrustedText.Clean(error));
+            }
+        }
+    });
+
     public IEnumerable<Option> All => [_config, _seeds, _cluster, _options];
 
     /// <summary>Reads the configuration as a host does: the file, then the environment, then the command line.</summary>
     public IConfiguration Read(ParseResult parsed)
     {
+        var application = ReadApplication(parsed);
+        return new ConfigurationBuilder()
+            .AddConfiguration(application)
+            .AddInMemoryCollection(SiloSettings.Read(application))
+            .AddInMemoryCollection(Overrides(parsed))
+            .Build();
+    }
+
+    /// <summary>Reads only what the application reads: the files and the environment.</summary>
+    /// <exception cref="ConfigurationFileException">A file has a syntax error.</exception>
+    public IConfigurationRoot ReadApplication(ParseResult parsed)
+    {
         var environment = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT")
             ?? "Production";
-        var builder = new ConfigurationBuilder().SetBasePath(Environment.CurrentDirectory);
+        var builder = new ConfigurationBuilder().SetBasePath(Environment.CurrentDirectory).SetFileLoadExceptionHandler(ConfigurationFile.OnLoadFailed);
         if (parsed.GetValue(_config) is { } file)
         {
             builder.AddJsonFile(file.FullName);
@@ -47,12 +74,7 @@ internal sealed class NodeSettings
             builder.AddJsonFile(DefaultConfigFile, optional: true).AddJsonFile($"appsettings.{environment}.json", optional: true);
         }
 
-        var application = builder.AddEnvironmentVariables().Build();
-        return new ConfigurationBuilder()
-            .AddConfiguration(application)
-            .AddInMemoryCollection(SiloSettings.Read(application))
-            .AddInMemoryCollection(Overrides(parsed))
-            .Build();
+        return builder.AddEnvironmentVariables().Build();
     }
 
     /// <summary>Applies <c>--cluster</c> and <c>--seed</c>, after the configuration has been bound.</summary>
@@ -131,9 +153,11 @@ internal sealed class NodeSettings
     /// <summary>Parses an address into host and port. The port is -1 when the address has none.</summary>
     private static Uri? ParseAddress(string? address) => address is not null && Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var uri) ? uri : null;
 
-    private IEnumerable<KeyValuePair<string, string?>> Overrides(ParseResult parsed) => (parsed.GetValue(_options) ?? []).Select(ParseOverride);
+    private IEnumerable<KeyValuePair<string, string?>> Overrides(ParseResult parsed) => (parsed.GetValue(_options) ?? [])
+        .Select(static text => Split(text)!.Value)
+        .Select(static option => new KeyValuePair<string, string?>($"{GossipOptions.SectionName}:{option.Path}", option.Value));
 
-    private static KeyValuePair<string, string?> ParseOverride(string text) => text.IndexOf('=', StringComparison.Ordinal) is > 0 and var end
-        ? new($"{GossipOptions.SectionName}:{text[..end].Trim().Replace(".", ":", StringComparison.Ordinal)}", text[(end + 1)..])
-        : throw new ToolException(ExitCode.Usage, $"'{text}' is not a valid option: use NAME=VALUE, as in --option Profile=Wan.");
+    /// <summary>Splits NAME=VALUE. Returns null if there is no name.</summary>
+    private static (string Path, string Value)? Split(string text) =>
+        text.IndexOf('=', StringComparison.Ordinal) is > 0 and var end ? (text[..end].Trim().Replace('.', ':'), text[(end + 1)..]) : null;
 }

@@ -5,10 +5,18 @@ namespace Gossip.Tool;
 /// <summary>Translates an Orleans silo's configuration into gossip options, so that the tool also finds the cluster when it runs in a silo's folder.</summary>
 internal static class SiloSettings
 {
+    public const string SectionName = "Orleans:Clustering";
+
     /// <summary>The keys of <c>Orleans:Clustering</c> that are not options of a node.</summary>
-    private static readonly string[] SiloOnlyKeys =
+    public static readonly IReadOnlyList<string> SiloOnlyKeys =
         ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths",
             "ReportDeathsAfter", "StopWithoutMajorityAfter"];
+
+    /// <summary>Gets the section of the clustering provider. Returns null if the application is no silo, or uses another provider.</summary>
+    public static IConfigurationSection? FindSection(IConfiguration application) =>
+        application.GetSection("Orleans").Exists() && application[$"{SectionName}:ProviderType"] is null or "Gossip" or "Default"
+            ? application.GetSection(SectionName)
+            : null;
 
     /// <summary>
     /// Gets the silo's settings, with their keys moved to the section <c>Gossip</c>. Returns nothing if the silo uses another clustering provider.
@@ -16,8 +24,7 @@ internal static class SiloSettings
     public static IEnumerable<KeyValuePair<string, string?>> Read(IConfiguration application)
     {
         var gossipSection = application.GetSection(GossipOptions.SectionName);
-        var clustering = application.GetSection("Orleans:Clustering");
-        if (!application.GetSection("Orleans").Exists() || clustering["ProviderType"] is not (null or "Gossip"))
+        if (FindSection(application) is not { } clustering)
         {
             return [];
         }

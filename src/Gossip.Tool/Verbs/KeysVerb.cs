@@ -30,7 +30,7 @@ internal static class KeysVerb
 
     private static Verb Generate()
     {
-        var cipher = new Option<GossipCipher>("--cipher") { Description = "The cipher" };
+        var cipher = CommonOptions.Choice<GossipCipher>("--cipher", "The cipher");
         return new Verb("generate", "Print a new key, without sending it to any node.", RunAsync, "gossip keys generate > new.key")
         {
             cipher,

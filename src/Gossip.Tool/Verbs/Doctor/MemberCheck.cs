@@ -1,0 +1,127 @@
+using System.Globalization;
+
+namespace Gossip.Tool;
+
+/// <summary>Examines each member: its state, versions, clock, profile and UDP.</summary>
+internal static class MemberCheck
+{
+    /// <summary>The largest clock difference that is not reported as a problem. Synchronised clocks differ by less.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(1);
+
+    /// <summary>A request that fails sooner has not timed out, so repeating it would not help.</summary>
+    private static readonly TimeSpan MaxRefusalTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>The age after which a failed probe is ignored.</summary>
+    private static readonly TimeSpan MaxProbeAge = TimeSpan.FromMinutes(5);
+
+    /// <summary>The number of timed-out UDP probes that still counts as normal, because any network loses a few datagrams.</summary>
+    private const int ToleratedProbeTimeouts = 2;
+
+    public static async Task<IEnumerable<Finding>> RunAsync(GossipNode node, GossipOptions options, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var members = node.View.Members.Where(static member => !member.IsLocal).ToList();
+        var present = members.FindAll(static member => member.IsPresent);
+        var answers = await Task.WhenAll(present.Select(member => AskAsync(node, member, timeout, cancellationToken)));
+        var datagramFindings = await Task.WhenAll(present.Select(async member =>
+            FindDatagramProblem(await node.ExplainAsync(member.Id, cancellationToken), TimeProvider.System.GetUtcNow()) is { } problem
+                ? new Finding(Subject(member), Verdict.Note, problem)
+                : null));
+        return members.SelectMany(member => Examine(member, options))
+            .Concat(answers.Select(CompareClocks))
+            .Concat(CompareProfiles(answers, options.Profile))
+            .Concat(datagramFindings.OfType<Finding>());
+    }
+
+    /// <summary>Checks whether a member answers probes over TCP but not over UDP, based on the failed probes that other members have recorded.</summary>
+    public static string? FindDatagramProblem(Explanation? explanation, DateTimeOffset now)
+    {
+        var recent = explanation?.Evidence.Where(evidence => now - evidence.Time < MaxProbeAge).Select(static evidence => evidence.Kind).ToList() ?? [];
+        return recent.Count(static kind => kind == EvidenceKind.DirectProbeTimedOut) > ToleratedProbeTimeouts
+            && !recent.Exists(static kind => kind is EvidenceKind.StreamProbeTimedOut or EvidenceKind.StreamProbeRefused)
+            ? "It often answers other members over TCP only. Open its port for UDP too, in all firewalls between the nodes."
+            : null;
+    }
+
+    /// <summary>Asks a member for its activity. The library's request has a short timeout of its own, so it is repeated until the tool's is over.</summary>
+    private static async Task<Answer> AskAsync(GossipNode node, ClusterMember member, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var start = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            var before = TimeProvider.System.GetUtcNow();
+            var answer = new Answer(member, before, await node.GetActivityAsync(member.Id, cancellationToken), TimeProvider.System.GetUtcNow());
+            if (answer.Activity is not null || answer.After - before < MaxRefusalTime || TimeProvider.System.GetElapsedTime(start) >= timeout)
+            {
+                return answer;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Names the members whose profile is not the most common one. The configured profile only breaks a tie, because the tool often runs with defaults.
+    /// </summary>
+    private static IEnumerable<Finding> CompareProfiles(Answer[] answers, GossipProfile configured)
+    {
+        var groups = answers.Where(static answer => answer.Activity?.Profile is not null)
+            .GroupBy(static answer => answer.Activity!.Profile!.Value, static answer => answer.Member)
+            .OrderByDescending(group => (group.Count(), group.Key == configured))
+            .ToList();
+        if (groups is not [var usual, ..])
+        {
+            return [];
+        }
+
+        var others = $"{usual.Count()} {(usual.Count() == 1 ? "other member has" : "other members have")} {usual.Key}";
+        var findings = groups.Skip(1).SelectMany(group => group.Select(member => new Finding(
+            Subject(member),
+            Verdict.Problem,
+            $"Its Profile is {group.Key}, but {others}. Set the same Profile on all nodes, or they may suspect healthy members.")));
+        return usual.Key == configured ? findings : findings.Concat(usual.Select(member =>
+            new Finding(Subject(member), Verdict.Note, $"Its Profile is {usual.Key}, but here it is {configured}. All nodes must have the same Profile.")));
+    }
+
+    /// <summary>
+    /// Compares a member's clock with the local clock. If the member's time falls between sending the request and receiving the reply, the difference
+    /// counts as zero.
+    /// </summary>
+    private static Finding CompareClocks(Answer answer)
+    {
+        var (member, before, time, after) = (answer.Member, answer.Before, answer.Activity?.Time, answer.After);
+        var (difference, direction) = time < before ? (before - time.Value, "behind") : time > after ? (time.Value - after, "ahead of") : (TimeSpan.Zero, "");
+        return time is null ? new(Subject(member), Verdict.Note, "It did not report its time. It may be overloaded, or have an older version of the library.")
+            : difference <= ClockTolerance ? new(Subject(member), Verdict.Good, "Its clock agrees with that of this machine.")
+            : new(Subject(member), Verdict.Problem, string.Create(
+                CultureInfo.InvariantCulture,
+                $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
+    }
+
+    private static string Subject(ClusterMember member) => $"member {member.Id.DisplayName} at {MemberHelpers.Address(member)}";
+
+    private static IEnumerable<Finding> Examine(ClusterMember member, GossipOptions options)
+    {
+        var subject = Subject(member);
+        yield return member.State switch
+        {
+            MemberState.Alive or MemberState.Leaving or MemberState.Left => new(subject, Verdict.Good, $"It is {member.State}."),
+            MemberState.Dead =>
+                new(subject, Verdict.Problem, "It is dead: it crashed, or the others cannot reach that address. "
+                    + "If it is running, set its AdvertiseAddress to an address that they can reach, and open UDP and TCP."),
+            _ => new(subject, Verdict.Note, $"It is {member.State}."),
+        };
+        if (member.IsPresent && member.ApplicationVersion != options.ApplicationVersion)
+        {
+            yield return new(subject, Verdict.Note, $"Its ApplicationVersion is '{member.ApplicationVersion}', but here it is '{options.ApplicationVersion}'.");
+        }
+
+        if (member.Protocol.Min > ProtocolVersions.Supported.Max || member.Protocol.Max < ProtocolVersions.Supported.Min)
+        {
+            yield return new(
+                subject,
+                Verdict.Problem,
+                $"It supports protocol version {member.Protocol}, but this tool supports {ProtocolVersions.Supported}. Upgrade whichever is older.");
+        }
+    }
+
+    /// <summary>A member's activity, with the local times of the request and the reply.</summary>
+    private sealed record Answer(ClusterMember Member, DateTimeOffset Before, NodeActivity? Activity, DateTimeOffset After);
+}
