@@ -76,6 +76,19 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("received an order of 2 lamps", await Workshop.RunAsync(Path.GetDirectoryName(program)!, program), StringComparison.Ordinal);
     }
 
+    /// <summary>The registration for a host reaches most of the library. Of the three small packages, the trimmer keeps and checks all code.</summary>
+    [Fact]
+    public async Task Packages_in_a_trimmed_program_give_no_warning()
+    {
+        await workshop.WithPackagesAsync();
+        var folder = workshop.NewFolder();
+        File.Copy(Path.Combine(AppContext.BaseDirectory, "Programs", "Trimmed", "Program.cs"), Path.Combine(folder, "Program.cs"));
+        File.Copy(Path.Combine(AppContext.BaseDirectory, "Programs", "Trimmed", "Project.xml"), Path.Combine(folder, "App.csproj"));
+        var output = await workshop.SdkAsync(folder, "publish", "--use-current-runtime", "--output", "out");
+        Assert.DoesNotContain("warning IL", output, StringComparison.Ordinal);
+        Assert.Contains("received 2 lamps, and stored 2 lamps", await Workshop.RunAsync(folder, Path.Combine(folder, "out", "App")), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Tool_is_installed_and_runs()
     {

@@ -83,8 +83,8 @@ public sealed class MessagePackCodec : IMessageCodec
     {
         try
         {
-            // The first condition lets the native compiler remove MessagePackSerializer, which it would otherwise warn about.
-            if (!RuntimeFeature.IsDynamicCodeSupported || _serializerOptions is null)
+            // The first condition lets the trimmer and the native compiler remove MessagePackSerializer, which they would otherwise warn about.
+            if (!FormatterSupport.IsAvailable || _serializerOptions is null)
             {
                 var root = GetRootSlot(contract);
                 var writer = new MessagePackWriter(output, _maxDepth);
@@ -110,7 +110,7 @@ public sealed class MessagePackCodec : IMessageCodec
         T? value;
         try
         {
-            if (!RuntimeFeature.IsDynamicCodeSupported || _serializerOptions is null)
+            if (!FormatterSupport.IsAvailable || _serializerOptions is null)
             {
                 UntrustedPayloads.CheckMemory(reader.Inner, encoded.Length);
                 value = GetRootSlot(contract).Read<T>(ref reader);

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using MessagePack;
@@ -54,8 +53,8 @@ internal sealed class MessagePackContracts : IFormatterResolver
     private MessagePackSecurity Security => field ??= UntrustedPayloads.GetSecurity(_userSerializerOptions, _maxDepth);
 
     /// <summary>Gets a comparer for the keys of one received collection. It withstands keys that an attacker chose for their equal hash codes.</summary>
-    /// <remarks>Under native AOT it avoids MessagePack-CSharp's comparers, whose reflection would cause warnings in every user's build.</remarks>
-    public IEqualityComparer<T> KeyComparer<T>() => RuntimeFeature.IsDynamicCodeSupported ? Security.GetEqualityComparer<T>() : CollisionGuard<T>.Create();
+    /// <remarks>With trimming or native AOT it avoids MessagePack-CSharp's comparers, whose reflection would cause warnings in every user's build.</remarks>
+    public IEqualityComparer<T> KeyComparer<T>() => FormatterSupport.IsAvailable ? Security.GetEqualityComparer<T>() : CollisionGuard<T>.Create();
 
     /// <summary>Gets the JSON contract of a type.</summary>
     public JsonTypeInfo ContractOf(Type type) =>
@@ -143,9 +142,10 @@ internal sealed class MessagePackContracts : IFormatterResolver
             return null;
         }
 
-        if (!RuntimeFeature.IsDynamicCodeSupported)
+        if (!FormatterSupport.IsAvailable)
         {
-            throw Unsupported(type, "MessagePack-CSharp generates code at run time for its attributes and resolvers, which native AOT does not support");
+            throw Unsupported(
+                type, "MessagePack-CSharp generates code at run time for its attributes and resolvers, which trimming and native AOT do not support");
         }
 
         try
@@ -182,6 +182,6 @@ internal sealed class MessagePackContracts : IFormatterResolver
 
     /// <summary>Whether the type's members have integer keys, in which case MessagePack-CSharp writes it as an array.</summary>
     [UnconditionalSuppressMessage(
-        "Trimming", "IL2070", Justification = "Only called where code can be generated at run time, which is not possible in trimmed programs.")]
+        "Trimming", "IL2070", Justification = "Only called where FormatterSupport is available, which trimming turns off.")]
     private static bool HasIntegerKeys(Type type) => type.GetMembers().Any(static member => member.GetCustomAttribute<KeyAttribute>()?.IntKey is not null);
 }
