@@ -1,0 +1,197 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Text;
+using System.Text.RegularExpressions;
+using System.Threading.Channels;
+using Gossip;
+using Gossip.Node;
+using Gossip.Tests;
+using Gossip.Tests.Wire;
+using Microsoft.CodeAnalysis;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Samples;
+using Xunit;
+using YamlDotNet.Core;
+using YamlDotNet.Serialization;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>Follows docs/tutorial.md with the files and the command lines that it prints.</summary>
+public sealed partial class TutorialTests
+{
+    private static readonly string Page = RepositoryFile.Read("docs", "tutorial.md").ReplaceLineEndings("\n");
+
+    [Fact]
+    [Long]
+    public async Task Three_processes_share_the_work_and_continue_the_numbers_after_a_kill()
+    {
+        await using var shop = new Shop();
+        foreach (var name in Command().Matches(Page).Select(static command => command.Groups["name"].Value).Distinct(StringComparer.Ordinal))
+        {
+            await shop.StartAsync(name);
+        }
+
+        Assert.Equal(3, shop.Nodes.Count);
+        await shop.WhenAsync(() => shop.Invoices("Mailed").DistinctBy(static invoice => invoice.Node).Count() == 3);
+        await shop.WhenAsync(() => shop.Nodes.Values.Any(static node => ThreeVoters().IsMatch(node.Output)));
+
+        var leader = shop.Invoices("Created").MaxBy(static invoice => invoice.Number).Node;
+        shop.Nodes[leader].Kill();
+        await shop.Nodes[leader].WaitForExitAsync();
+        var before = shop.Invoices("Created").ToArray();
+        await shop.WhenAsync(() => shop.Invoices("Created").Except(before).Any(created => shop.Invoices("Mailed").Any(mailed => mailed.Number == created.Number)));
+
+        Assert.Distinct(shop.Invoices("Created").Select(static invoice => invoice.Number));
+        Assert.Distinct(shop.Invoices("Mailed").Select(static invoice => invoice.Number));
+    }
+
+    [Fact]
+    public void Log_lines_are_messages_of_the_library()
+    {
+        var messages = (from type in typeof(GossipNode).Assembly.GetTypes()
+                        from method in type.GetMethods(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
+                        from message in method.GetCustomAttributes<LoggerMessageAttribute>()
+                        select message).ToDictionary(static message => $"{message.EventId}", static message => message.Message);
+        var lines = LogLine().Matches(Page);
+
+        Assert.NotEmpty(lines);
+        Assert.All(lines, line => Assert.Matches($"^{string.Join(".+", Hole().Split(messages[line.Groups["id"].Value]).Select(Regex.Escape))}$", line.Groups["text"].Value));
+    }
+
+    [Fact]
+    public void Compose_file_gives_each_node_valid_options_and_a_volume_of_its_own()
+    {
+        using var text = new StringReader(Block("yaml"));
+        var file = new DeserializerBuilder().WithCaseInsensitivePropertyMatching().IgnoreUnmatchedProperties().Build().Deserialize<ComposeFile>(new MergingParser(new Parser(text)));
+
+        Assert.Equal(file.Volumes.Keys, file.Services.Keys);
+        foreach (var (name, service) in file.Services)
+        {
+            service.Environment["Gossip__EncryptionKeys__0"] = service.Environment["Gossip__EncryptionKeys__0"].StartsWith('$') ? GossipKeys.Generate() : "";
+            using var warnings = new Warnings();
+            var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+            builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Block("json"))))
+                .AddInMemoryCollection(service.Environment.Select(static pair => KeyValuePair.Create(pair.Key.Replace("__", ":", StringComparison.Ordinal), (string?)pair.Value)))
+                .AddCommandLine([service.Command]);
+            builder.Services.AddSingleton<ILoggerProvider>(warnings);
+            builder.AddGossip();
+            using var host = builder.Build();
+            var options = host.Services.GetRequiredService<IOptions<GossipOptions>>().Value;
+
+            Assert.Empty(GossipOptionsValidator.Check(options));
+            Assert.Empty(warnings.Lines);
+            Assert.Equal(name, options.NodeId);
+            Assert.Equal(file.Services.Keys, options.Seeds);
+            Assert.Equal(file.Services.Count, options.Table!.InitialNodes);
+            Assert.Equal($"{name}:{options.Table.DataDirectory}", Assert.Single(service.Volumes));
+        }
+    }
+
+    private static string Block(string language) => Page.Split($"```{language}\n")[1].Split("```")[0];
+
+    [GeneratedRegex(@"^dotnet run --no-build --Gossip:NodeId=(?<name>\w+)", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    private static partial Regex Command();
+
+    [GeneratedRegex(@"(?<verb>\w+) invoice (?<number>\d+)", RegexOptions.ExplicitCapture)]
+    private static partial Regex Invoice();
+
+    [GeneratedRegex(@"lock store's voters are now epoch \d+ \[\S+ \S+ \S+\]")]
+    private static partial Regex ThreeVoters();
+
+    [GeneratedRegex(@" Gossip\[(?<id>\d+)\] (?<text>.+)", RegexOptions.ExplicitCapture)]
+    private static partial Regex LogLine();
+
+    [GeneratedRegex(@"\{[^}]+\}")]
+    private static partial Regex Hole();
+
+    private sealed class ComposeFile
+    {
+        public Dictionary<string, ComposeService> Services { get; set; } = [];
+
+        public Dictionary<string, object> Volumes { get; set; } = [];
+    }
+
+    private sealed class ComposeService
+    {
+        public string Command { get; set; } = "";
+
+        public Dictionary<string, string> Environment { get; set; } = [];
+
+        public List<string> Volumes { get; set; } = [];
+    }
+
+    /// <summary>The tutorial's project and its processes. Unlike there, they have ports of their own, and so need a seed.</summary>
+    private sealed class Shop : IAsyncDisposable
+    {
+        /// <summary>Only keeps the test from hanging.</summary>
+        private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+        private readonly string _folder = Directory.CreateTempSubdirectory("gossip-tutorial-").FullName;
+        private readonly string _key = GossipKeys.Generate();
+        private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
+        private string? _seed;
+
+        public Dictionary<string, TestProcess> Nodes { get; } = new(StringComparer.Ordinal);
+
+        public async Task StartAsync(string name)
+        {
+            var address = $"127.0.0.1:{FreePorts.Find(1)[0]}";
+            if (_seed is null)
+            {
+                _seed = address;
+                Build();
+            }
+
+            var start = new ProcessStartInfo("dotnet", ["Shop.dll", $"--Gossip:NodeId={name}", $"--Gossip:BindAddress={address}", $"--Gossip:Seeds={_seed}"]) { WorkingDirectory = _folder };
+            start.Environment["Gossip__EncryptionKeys__0"] = _key;
+            Nodes[name] = TestProcess.Start(start, line => _lines.Writer.TryWrite(line));
+            await Nodes[name].WhenAsync("Application started");
+        }
+
+        public IEnumerable<(string Node, int Number)> Invoices(string verb) =>
+            from node in Nodes
+            from line in Invoice().Matches(node.Value.Output)
+            where line.Groups["verb"].Value == verb
+            select (node.Key, int.Parse(line.Groups["number"].ValueSpan, CultureInfo.InvariantCulture));
+
+        /// <summary>Waits for a condition on the output of all processes. The leader prints a line every two seconds, which checks it again.</summary>
+        public async Task WhenAsync(Func<bool> condition)
+        {
+            var limit = Task.Delay(Patience, TestContext.Current.CancellationToken);
+            while (!condition())
+            {
+                if (await Task.WhenAny(limit, _lines.Reader.ReadAsync().AsTask()) == limit)
+                {
+                    Assert.Fail(string.Join('\n', Nodes.Values.Select(static node => node.Output)));
+                }
+            }
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            foreach (var node in Nodes.Values)
+            {
+                await node.DisposeAsync();
+            }
+
+            Directory.Delete(_folder, recursive: true);
+        }
+
+        /// <summary>Does the work of <c>dotnet build</c> in a fraction of its time. The host's assemblies come from the framework of ASP.NET Core.</summary>
+        private void Build()
+        {
+            Assert.True(Compiler.Compile(Compiler.Usings("worker", hasOrleans: false), Compiler.Parse(Block("csharp"))).Emit(Path.Combine(_folder, "Shop.dll")).Success);
+            File.WriteAllText(Path.Combine(_folder, "appsettings.json"), Block("json"));
+            File.Copy(Path.ChangeExtension(typeof(Shop).Assembly.Location, ".runtimeconfig.json"), Path.Combine(_folder, "Shop.runtimeconfig.json"));
+            foreach (var library in Directory.GetFiles(AppContext.BaseDirectory, "MessagePack*.dll").Append(typeof(GossipNode).Assembly.Location))
+            {
+                File.Copy(library, Path.Combine(_folder, Path.GetFileName(library)));
+            }
+        }
+    }
+}
