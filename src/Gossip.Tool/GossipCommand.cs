@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using Gossip.Primitives;
 
 namespace Gossip.Tool;
 
@@ -22,6 +23,14 @@ internal static class GossipCommand
     {
         var settings = new NodeSettings();
         var parsed = CreateRootCommand(settings, isShell: shell is not null).Parse(arguments.Count == 0 ? ["--help"] : arguments, ParserSettings);
+        if (parsed.Action is not HelpWithExamples && MisspeltOptions.Find(parsed, arguments) is { } misspelt)
+        {
+            await terminal.Error.WriteLineAsync(
+                $"'{UntrustedText.Clean(misspelt, UntrustedText.MaxQuoted)}' is not an option of `{parsed.CommandResult.Command.Name}`; --help lists them. "
+                + "To pass it as an argument, put it after all options and --.");
+            return ExitCode.Usage;
+        }
+
         var invocation = new ToolInvocation(settings, terminal, interrupts, shell);
         if (parsed.Action is ParseErrorAction parseError)
         {

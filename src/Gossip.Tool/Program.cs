@@ -1,4 +1,5 @@
 using Gossip.Tool;
 
 using var interrupts = new Interrupts();
+UnixProcess.TakeOverChildren();
 return await GossipCommand.RunAsync(args, Terminal.FromConsole(), interrupts);

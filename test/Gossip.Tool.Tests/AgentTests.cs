@@ -12,12 +12,14 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     [Fact]
     public async Task Agent_answers_with_shell_commands_and_lets_itself_be_changed()
     {
-        var agent = cluster.Start("agent", "--option", "BindAddress=127.0.0.1:0", "--tag", "agent", "--allow-changes", "--on-request", "129=cat; echo \" from $GOSSIP_NODE\"", "--on", "128=exit 3");
+        var echo = SystemShell.Line("cat; echo \" from $GOSSIP_NODE\"", "set /p TEXT=& call echo %TEXT% from %GOSSIP_NODE%");
+        var agent = cluster.Start("agent", "--option", "BindAddress=127.0.0.1:0", "--tag", "agent", "--allow-changes", "--on-request", $"129={echo}", "--on", "128=exit 3");
         var member = (await cluster.First.WaitForViewAsync(static view => view.WithTag("agent").Any(), Token).InTime()).WithTag("agent").Single();
 
-        var reply = await cluster.First.Messages.RequestAsync(member.Id, 129, MessagePayload.FromText("$(tea)"), cancellationToken: Token);
+        var text = SystemShell.Line("$(tea)", "tea"); // `call` parses its line again
+        var reply = await cluster.First.Messages.RequestAsync(member.Id, 129, MessagePayload.FromText(text), cancellationToken: Token);
         var sent = await cluster.First.Messages.SendAsync(Target.Tag("agent"), 128, MessagePayload.FromText("x"), cancellationToken: Token);
-        Assert.Equal($"$(tea) from {cluster.First.Id}", reply.ReadText());
+        Assert.Equal($"{text} from {cluster.First.Id}", reply.ReadText());
         Assert.Contains("exit code 3", Assert.Single(sent.Targets).Error, StringComparison.Ordinal);
 
         Assert.Equal(ExitCode.Success, (await cluster.RunAsync("tags", "add", "canary", "--node", member.Id.Prefix)).ExitCode);
@@ -181,19 +183,27 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var file = Path.GetTempFileName();
         try
         {
-            var agent = cluster.Start("agent", "--on-topic", "deploy.*=cat; echo \" to $GOSSIP_TOPIC\"", "--on-change", $"echo $GOSSIP_CHANGE $GOSSIP_STATE $GOSSIP_NODE >> '{file}'");
+            var echo = SystemShell.Line("cat; echo \" to $GOSSIP_TOPIC\"", "set /p TEXT=& call echo %TEXT% to %GOSSIP_TOPIC%");
+            var note = SystemShell.Line($"echo $GOSSIP_CHANGE $GOSSIP_STATE $GOSSIP_NODE >> '{file}'", $"echo %GOSSIP_CHANGE% %GOSSIP_STATE% %GOSSIP_NODE% >> \"{file}\"");
+            var agent = cluster.Start("agent", "--on-topic", $"deploy.*={echo}", "--on-change", note);
             await agent.ShowsAsync("Ctrl+C stops it");
             Assert.True((await cluster.First.Topics.PublishAsync("deploy.eu", 200, MessagePayload.FromText("tea"), cancellationToken: Token)).Succeeded);
             await agent.ShowsAsync("tea to deploy.eu");
 
-            await Awaiting.UntilAsync(() => File.ReadAllText(file).Contains("Added", StringComparison.Ordinal)); // the watch has begun
+            await Awaiting.UntilAsync(() => Notes().Contains("Added", StringComparison.Ordinal)); // the watch has begun
             await cluster.First.SetMetadataAsync("deployed", true, Token);
-            await Awaiting.UntilAsync(() => File.ReadAllText(file).Contains($"Updated Alive {cluster.First.Id}", StringComparison.Ordinal));
+            await Awaiting.UntilAsync(() => Notes().Contains($"Updated Alive {cluster.First.Id}", StringComparison.Ordinal));
             Assert.Equal(ExitCode.Success, (await agent.InterruptAsync()).ExitCode);
         }
         finally
         {
             File.Delete(file);
+        }
+
+        string Notes()
+        {
+            using var reader = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite)); // a command may be writing
+            return reader.ReadToEnd();
         }
     }
 }

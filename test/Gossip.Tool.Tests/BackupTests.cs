@@ -1,5 +1,4 @@
-using System.Diagnostics;
-using Gossip.Tests;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tool.Tests;
@@ -49,17 +48,18 @@ public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [Fact]
     public async Task Export_fails_when_the_reader_of_its_pipe_ends()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "On Windows, .NET hides a broken pipe.");
         for (var i = 0; i < 20; i++)
         {
             await cluster.First.Store.SetAsync($"large/{i}", new byte[60_000], Token);
         }
 
-        string[] tool = ["dotnet", "exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll"), "store", "export", "-", .. cluster.Place];
-        var (_, output, errors) = await TestProcess.RunAsync(new ProcessStartInfo("/bin/sh", ["-c", "(\"$@\"; echo code $? >&2) | head -c 8", "sh", .. tool]));
+        using var tool = cluster.StartProcess("store", "export", "-");
+        var start = new byte[8];
+        await tool.Output.BaseStream.ReadExactlyAsync(start, Token).AsTask().InTime();
+        tool.Output.Close();
 
-        Assert.Equal("GOSSIPBK", output.Trim());
-        Assert.Contains($"code {ExitCode.Failed}", errors, StringComparison.Ordinal);
+        Assert.Equal("GOSSIPBK"u8.ToArray(), start);
+        Assert.Equal(ExitCode.Failed, await tool.EndAsync());
     }
 
     [Theory]

@@ -35,19 +35,45 @@ public sealed class CoordinationTests(ToolCluster cluster) : IClassFixture<ToolC
         var held = await cluster.First.Locks.AcquireAsync("import", cancellationToken: Token);
         Assert.Contains(cluster.First.View.Local.Name, (await cluster.RunAsync("lock")).Output, StringComparison.Ordinal);
         Assert.Contains(cluster.First.View.Local.Name, (await cluster.RunAsync("leader", "import")).Output, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Failed, (await cluster.RunAsync("lock", "import", "--wait", "0", "--", "dotnet", "--version")).ExitCode);
         Assert.Equal(ExitCode.Failed, (await cluster.RunAsync("lock", "import", "--wait", "1ms", "--", "dotnet", "--version")).ExitCode);
 
         await held.ReleaseAsync();
-        Assert.Equal(7, (await cluster.RunAsync("lock", "import", "--", "/bin/sh", "-c", $"test \"${LockVerb.TokenVariable}\" -gt {held.Token} && exit 7")).ExitCode);
+        Assert.Equal(7, (await cluster.RunAsync(["lock", "import", "--", .. ExitWith7IfTokenIsAbove(held.Token)])).ExitCode);
         Assert.Equal(ExitCode.Failed, (await cluster.RunAsync("leader", "import")).ExitCode);
     }
 
     [Fact]
     public async Task Leader_runs_a_command_and_returns_its_exit_code()
     {
-        var result = await cluster.RunAsync("leader", "billing", "--", "/bin/sh", "-c", $"test \"${LockVerb.TokenVariable}\" -gt 0 && exit 7");
+        var result = await cluster.RunAsync(["leader", "billing", "--", .. ExitWith7IfTokenIsAbove(0)]);
 
         Assert.True(result.ExitCode == 7, result.ToString());
+    }
+
+    [Fact]
+    public async Task Lock_that_is_free_is_taken_without_waiting()
+    {
+        Assert.Equal(7, (await cluster.RunAsync(["lock", "free", "--wait", "0", "--", .. ExitWith7IfTokenIsAbove(0)])).ExitCode);
+        var missing = await cluster.RunAsync("lock", "free", "--", "no-such-program");
+
+        Assert.Equal(ExitCode.Usage, missing.ExitCode);
+        Assert.Contains("'no-such-program' cannot be run", missing.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Delete_removes_the_keys_of_a_prefix_and_no_others()
+    {
+        foreach (var keys in Enumerable.Range(0, StoreTransaction.MaxCount + 1).Select(static number => $"old/{number}").Append("older").Chunk(100))
+        {
+            await cluster.First.Store.CommitAsync(changes => Array.ForEach(keys, key => changes.Set(key, "x")), Token);
+        }
+
+        Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("store", "delete", "--prefix", "")).ExitCode);
+        Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("store", "delete", "older", "--prefix", "old")).ExitCode);
+        Assert.Equal(StoreTransaction.MaxCount + 1, (await cluster.ReadAsync("store", "delete", "--prefix", "old/")).GetProperty("deleted").GetInt32());
+        Assert.Equal("older", Assert.Single(await cluster.First.Store.ListAsync("old", Token)).Key);
+        Assert.Equal(ExitCode.Failed, (await cluster.RunAsync("store", "delete", "--prefix", "old/")).ExitCode);
     }
 
     [Fact]
@@ -68,4 +94,8 @@ public sealed class CoordinationTests(ToolCluster cluster) : IClassFixture<ToolC
         Assert.StartsWith("A majority is available.", (await cluster.RunAsync("table", "status")).Output, StringComparison.Ordinal);
         Assert.Equal("me", Assert.Single((await cluster.ReadAsync("table", "rows")).EnumerateArray()).GetProperty("value").GetString());
     }
+
+    /// <summary>cmd.exe compares only 32 bits, so it checks that there is a token.</summary>
+    private static string[] ExitWith7IfTokenIsAbove(long token) =>
+        SystemShell.Command($"test \"${JobRunner.TokenVariable}\" -gt {token} && exit 7", $"if defined {JobRunner.TokenVariable} exit 7");
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Gossip.Tests;
 using Gossip.Tests.Wire;
 using Xunit;
 
@@ -45,10 +47,10 @@ public sealed partial class ExamplesTests
     [Fact]
     public async Task Completion_script_is_valid()
     {
+        SystemShell.SkipOnWindows();
         var script = (await new ToolRun(["completion", "bash"]).EndAsync()).Output;
-        var check = await ChildProcess.RunShellAsync("bash -n 2>&1", script, new Dictionary<string, string>(), TestContext.Current.CancellationToken);
 
-        Assert.Equal((0, ""), check);
+        Assert.Equal((0, "", ""), await TestProcess.RunAsync(new ProcessStartInfo("bash", "-n"), script));
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
@@ -38,6 +39,21 @@ public sealed class ToolCluster : IAsyncLifetime
 
     /// <summary>Starts a verb in this cluster that runs until it is interrupted.</summary>
     internal ToolRun Start(params string[] arguments) => new([.. arguments[..1], .. Place, .. arguments[1..]]);
+
+    /// <summary>Starts a verb in this cluster whose input and output are a stream.</summary>
+    internal ToolRun Start(Stream pipe, params string[] arguments) => new([.. arguments[..1], .. Place, .. arguments[1..]], pipe: pipe);
+
+    /// <summary>The words that run a verb in this cluster as a process of its own.</summary>
+    internal string[] CommandLine(params string[] arguments) =>
+        ["dotnet", "exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll"), .. arguments[..1], .. Place, .. arguments[1..]];
+
+    /// <summary>Starts a verb as a process whose pipes the test reads and writes as bytes.</summary>
+    internal ToolProcess StartProcess(params string[] arguments) => new(Process.Start(new ProcessStartInfo("dotnet", CommandLine(arguments)[1..])
+    {
+        RedirectStandardInput = true,
+        RedirectStandardOutput = true,
+        RedirectStandardError = true,
+    })!);
 
     /// <summary>Runs a verb with <c>--json</c>, and returns its only value.</summary>
     internal async Task<JsonElement> ReadAsync(params string[] arguments)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -39,10 +40,19 @@ internal sealed class ToolRun
         return Text(_output).Contains(text, StringComparison.Ordinal);
     });
 
+    /// <summary>Waits until the standard error contains a text.</summary>
+    public Task HintsAsync(string text) => Awaiting.UntilAsync(() =>
+    {
+        Assert.False(_run.IsCompleted && !Text(_error).Contains(text, StringComparison.Ordinal), $"It ended without '{text}': {Text(_error)}");
+        return Text(_error).Contains(text, StringComparison.Ordinal);
+    });
+
+    public void Signal(PosixSignal signal) => _interrupts.Receive(signal);
+
     /// <summary>Presses Ctrl+C, and waits for the end.</summary>
     public Task<ToolResult> InterruptAsync()
     {
-        _interrupts.Interrupt();
+        Signal(PosixSignal.SIGINT);
         return EndAsync();
     }
 

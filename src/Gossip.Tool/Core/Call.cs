@@ -7,10 +7,16 @@ namespace Gossip.Tool;
 /// <param name="invocation">The context of the process, including the <c>gossip shell</c> session if the verb runs in one.</param>
 /// <param name="ownNodes">The nodes that stop when the verb ends.</param>
 /// <param name="cancellationToken">Cancelled by Ctrl+C.</param>
-internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKeeper ownNodes, CancellationToken cancellationToken)
+internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKeeper ownNodes, CancellationToken cancellationToken) : IAsyncDisposable
 {
-    /// <summary>Cancelled by Ctrl+C.</summary>
-    public CancellationToken Token => cancellationToken;
+    /// <summary>How often an endless verb looks whether its output still has a reader.</summary>
+    private static readonly TimeSpan ReaderCheckPeriod = TimeSpan.FromMilliseconds(100);
+
+    private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+    private ITimer? _readerCheck;
+
+    /// <summary>Cancelled by Ctrl+C, and after <see cref="RunUntilCancelled"/> also when the reader of the output ends.</summary>
+    public CancellationToken Token => _end.Token;
 
     public Output Output { get; } = new(invocation.Terminal, parsed.GetValue(CommonOptions.Json) || invocation.Shell?.Output.IsJson == true);
 
@@ -34,6 +40,9 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
 
     public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 
+    /// <summary>Creates the runner of this verb's commands.</summary>
+    public JobRunner CreateRunner(Option<TimeSpan?> grace) => new(invocation.Interrupts, Get(grace), Token);
+
     /// <summary>Joins the cluster as a client, which does not appear in member lists. If the tool already runs a member, returns that node instead.</summary>
     public Task<GossipNode> JoinAsync() => Nodes.GetConnectedNodeAsync(Token);
 
@@ -43,12 +52,17 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
     /// </summary>
     public Task<GossipNode> JoinForTableAsync() => (parsed.GetValue(CommonOptions.Timeout) is null ? Nodes : ownNodes).GetConnectedNodeAsync(Token);
 
-    /// <summary>Marks the verb as running until Ctrl+C, and returns the token that Ctrl+C cancels.</summary>
+    /// <summary>Marks the verb as running until Ctrl+C or until the reader of its output ends, and returns the token that shows either.</summary>
     public CancellationToken RunUntilCancelled()
     {
         RunsUntilCancelled = true;
+        _readerCheck ??= TimeProvider.System.CreateTimer(
+            _ => _ = Terminal.IsReaderGone() ? _end.CancelAsync() : null, state: null, ReaderCheckPeriod, ReaderCheckPeriod);
         return Token;
     }
+
+    /// <summary>Stops the check of the reader. The token stays valid, because handlers can use it until their node has stopped.</summary>
+    public ValueTask DisposeAsync() => _readerCheck?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     /// <summary>Waits until Ctrl+C.</summary>
     public Task WaitForCancellationAsync() => Task.Delay(System.Threading.Timeout.InfiniteTimeSpan, TimeProvider.System, RunUntilCancelled());

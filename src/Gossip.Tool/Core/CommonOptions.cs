@@ -18,7 +18,7 @@ internal static class CommonOptions
 
     /// <summary>Creates an option for a duration. It accepts the same formats as the configuration.</summary>
     public static Option<TimeSpan?> Duration(string name, string description, params string[] aliases) =>
-        new(name, aliases) { Description = description, HelpName = "DURATION", CustomParser = ParseDuration };
+        new(name, aliases) { Description = description, HelpName = "DURATION", CustomParser = static result => ParseDuration(result, allowsZero: false) };
 
     /// <summary>Creates an option for one value of an enum. The default parser would also take lists and undefined numbers.</summary>
     public static Option<T> Choice<T>(string name, string description)
@@ -36,15 +36,19 @@ internal static class CommonOptions
         return choice;
     }
 
-    private static TimeSpan? ParseDuration(ArgumentResult result)
+    /// <summary>Creates an option for a duration that may be 0.</summary>
+    public static Option<TimeSpan?> DurationOrZero(string name, string description) =>
+        new(name) { Description = description, HelpName = "DURATION", CustomParser = static result => ParseDuration(result, allowsZero: true) };
+
+    private static TimeSpan? ParseDuration(ArgumentResult result, bool allowsZero)
     {
         var text = result.Tokens[^1].Value;
-        if (TextValue.TryParseDuration(text, out var duration) && duration > TimeSpan.Zero)
+        if (TextValue.TryParseDuration(text, out var duration) && (duration > TimeSpan.Zero || (allowsZero && duration == TimeSpan.Zero)))
         {
             return duration;
         }
 
-        result.AddError($"'{text}' is not a valid duration: use a time above zero, such as 500ms, 10s, 5m or 00:00:10.");
+        result.AddError($"'{text}' is not a valid duration: use {(allowsZero ? "0 or " : "")}a time above zero, such as 500ms, 10s, 5m or 00:00:10.");
         return null;
     }
 }

@@ -1,27 +1,32 @@
+using System.Buffers;
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 
 namespace Gossip.Tool;
 
-/// <summary>Reads the content of a message from the command line, and formats received content for output.</summary>
+/// <summary>Reads the content of a message from the command line or standard input, and formats received content for output.</summary>
 internal sealed class Content
 {
     private const string Text = "text";
     private const string Json = "json";
+    private const string Bytes = "bytes";
     private const string Base64 = "base64";
     private const string StandardInputArgument = "-";
 
     private readonly Argument<string> _content = new("CONTENT")
     {
-        Description = "The content, or - for standard input. A JSON object or array is sent as JSON, which typed .NET handlers can read; anything else as text",
+        Description = "The content, or - for standard input. A JSON object or array is sent as JSON, other UTF-8 as text, and anything else as bytes",
         Arity = ArgumentArity.ZeroOrOne,
         DefaultValueFactory = static _ => "",
     };
 
-    private readonly Option<string> _format = new("--format") { Description = "Force the format of the content", HelpName = $"{Text}|{Json}|{Base64}" };
+    private readonly Option<string> _format = new("--format") { Description = "Force the format of the content", HelpName = $"{Text}|{Json}|{Bytes}|{Base64}" };
 
-    public Content() => _format.AcceptOnlyFromAmong(Text, Json, Base64);
+    public Content() => _format.AcceptOnlyFromAmong(Text, Json, Bytes, Base64);
 
     public void AddTo(Command verb)
     {
@@ -29,59 +34,120 @@ internal sealed class Content
         verb.Add(_format);
     }
 
-    public async Task<MessagePayload> ReadAsync(Call call)
-    {
-        var text = call.Get(_content);
-        if (text == StandardInputArgument)
-        {
-            text = await call.Terminal.Input.ReadToEndAsync(call.Token);
-        }
+    public async Task<MessagePayload> ReadAsync(Call call) =>
+        Encode(call.Get(_content) is var text and not StandardInputArgument ? Encoding.UTF8.GetBytes(text) : await ReadInputAsync(call), call.Get(_format));
 
-        return Encode(text, call.Get(_format));
-    }
-
-    /// <summary>Encodes text from a command line or from a program's output.</summary>
-    public static MessagePayload Encode(string text, string? format = null) => format switch
+    /// <summary>Chooses the kind of a payload. The bytes stay as they are, except that JSON becomes UTF-8 without a byte order mark.</summary>
+    public static MessagePayload Encode(byte[] bytes, string? format = null) => format switch
     {
-        Json => MessagePayload.FromJson(JsonElement.Parse(text)),
-        Base64 => MessagePayload.FromBytes(Convert.FromBase64String(text)),
-        null when text.AsSpan().TrimStart() is ['{' or '[', ..] && TryParse(text) is { } json => MessagePayload.FromJson(json),
-        _ => MessagePayload.FromText(text),
+        Bytes => MessagePayload.FromBytes(bytes),
+        Base64 => MessagePayload.FromBytes(Convert.FromBase64String(Decode(bytes))),
+        Json => FromJson(Decode(bytes)),
+        null when TryReadJson(bytes) is { } json => json,
+        null when !Utf8.IsValid(bytes) => MessagePayload.FromBytes(bytes),
+        _ => MessagePayload.FromText(Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : Decode(bytes)),
     };
+
+    /// <summary>Gets the bytes for a file, a pipe or a command. Only MessagePack changes: it becomes JSON, which scripts can read.</summary>
+    public static ReadOnlyMemory<byte> ToBytes(MessagePayload payload) =>
+        payload.Kind == PayloadKind.MessagePack && TryRead(payload) is not null ? Encoding.UTF8.GetBytes(ToDisplayText(payload)) : payload.Encoded;
 
     /// <summary>
     /// Converts a payload to a value for JSON output. Text stays text, JSON and MessagePack become JSON, and any other or unreadable payload becomes base64.
     /// </summary>
-    public static object ToJsonValue(MessagePayload payload)
+    public static object ToJsonValue(MessagePayload payload) => TryRead(payload) ?? Convert.ToBase64String(payload.Encoded.Span);
+
+    /// <summary>Converts a payload to human-readable text.</summary>
+    public static string ToDisplayText(MessagePayload payload) => Convert.ToString(ToJsonValue(payload), CultureInfo.InvariantCulture)!;
+
+    private static object? TryRead(MessagePayload payload)
     {
         try
         {
             return payload.Kind switch
             {
                 PayloadKind.Text => payload.ReadText(),
-                PayloadKind.Json => payload.ReadJson(),
+                PayloadKind.Json => Writable(payload.ReadJson()),
                 PayloadKind.MessagePack => payload.Read<JsonElement>(MessagePackCodec.Default),
-                _ => Convert.ToBase64String(payload.Encoded.Span),
+                _ => null,
             };
         }
-        catch (PayloadException)
-        {
-            return Convert.ToBase64String(payload.Encoded.Span);
-        }
-    }
-
-    /// <summary>Converts a payload to human-readable text.</summary>
-    public static string ToDisplayText(MessagePayload payload) => Convert.ToString(ToJsonValue(payload), CultureInfo.InvariantCulture)!;
-
-    private static JsonElement? TryParse(string text)
-    {
-        try
-        {
-            return JsonElement.Parse(text);
-        }
-        catch (JsonException)
+        catch (Exception e) when (e is PayloadException or InvalidOperationException or ArgumentException)
         {
             return null;
         }
+    }
+
+    /// <summary>Throws if a string has half a surrogate pair, which the parser accepts and a writer does not.</summary>
+    private static JsonElement Writable(JsonElement json)
+    {
+        _ = MessagePayload.FromJson(json);
+        return json;
+    }
+
+    private static async Task<byte[]> ReadInputAsync(Call call)
+    {
+        // A read of standard input ignores cancellation. A shell has read ahead, so its commands must use its reader.
+        if (call.Terminal.OpenBinaryInput is not { } open || call.Invocation.Shell is not null)
+        {
+            return Encoding.UTF8.GetBytes(await Task.Run(call.Terminal.Input.ReadToEnd, call.Token).WaitAsync(call.Token));
+        }
+
+        await using var input = open();
+        using var bytes = new MemoryStream();
+        await input.CopyToAsync(bytes, call.Token).WaitAsync(call.Token);
+        return bytes.ToArray();
+    }
+
+    private static MessagePayload? TryReadJson(byte[] bytes)
+    {
+        try
+        {
+            return Decode(bytes) is var text && text.AsSpan().TrimStart() is ['{' or '[', ..] ? FromJson(text) : null;
+        }
+        catch (Exception e) when (e is JsonException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <exception cref="JsonException">The text is not JSON.</exception>
+    private static MessagePayload FromJson(string text)
+    {
+        _ = JsonElement.Parse(text);
+        return MessagePayload.From(text, new VerbatimJson());
+    }
+
+    /// <summary>
+    /// Decodes UTF-8 or UTF-16, and drops a byte order mark. Without a mark, a zero byte in the first character shows UTF-16 (RFC 4627, section 3).
+    /// </summary>
+    private static string Decode(byte[] bytes)
+    {
+        Encoding encoding = bytes switch
+        {
+            [0xFF, 0xFE, ..] or [not 0, 0, ..] => new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
+            [0xFE, 0xFF, ..] or [0, not 0, ..] => new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
+            _ => new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
+        };
+        try
+        {
+            return encoding.GetString(bytes.AsSpan(bytes.AsSpan().StartsWith(encoding.Preamble) ? encoding.Preamble.Length : 0));
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw new FormatException("The content is neither UTF-8 nor UTF-16. Convert it, or send it with --format bytes.", e);
+        }
+    }
+
+    /// <summary>Marks text as JSON. <see cref="MessagePayload.FromJson(JsonElement)"/> would change its white space and escapes.</summary>
+    private sealed class VerbatimJson : IMessageCodec
+    {
+        public PayloadKind Kind => PayloadKind.Json;
+
+        public string Name => Json;
+
+        public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) => Encoding.UTF8.GetBytes((value as string).AsSpan(), output);
+
+        T IMessageCodec.Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract) => throw new NotSupportedException();
     }
 }

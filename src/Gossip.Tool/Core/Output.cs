@@ -1,10 +1,11 @@
+using System.Text;
 using Gossip.Primitives;
 
 namespace Gossip.Tool;
 
 /// <summary>
 /// Writes results as human-readable text or as JSON. Text may come from other nodes, so it must be sanitized with <see cref="UntrustedText"/>. This class
-/// sanitizes all text, so that no command can skip that step.
+/// sanitizes all text, so that no command can skip that step. Only the content of messages and values reaches a file or a pipe unchanged.
 /// </summary>
 internal sealed class Output(Terminal terminal, bool isJson)
 {
@@ -14,6 +15,9 @@ internal sealed class Output(Terminal terminal, bool isJson)
 
     /// <summary>Whether results are written as JSON. Commands in <c>gossip shell</c> inherit this from the shell.</summary>
     public bool IsJson => isJson;
+
+    /// <summary>Whether payloads are written as bytes: the output is a file or a pipe, and not JSON.</summary>
+    public bool IsBinary => !isJson && terminal.OpenBinaryOutput is not null;
 
     /// <summary>Writes a list as a table, or as a JSON array on one line.</summary>
     public void Table<T>(IReadOnlyCollection<T> items, params IReadOnlyList<Column<T>> columns)
@@ -60,6 +64,29 @@ internal sealed class Output(Terminal terminal, bool isJson)
     {
         terminal.Output.WriteLine(isJson ? ToolJson.Write(result) : UntrustedText.Clean(text, int.MaxValue));
         terminal.Output.Flush();
+    }
+
+    /// <summary>Writes one result that carries a payload. Unlike other results, it fails if the output has no reader.</summary>
+    /// <param name="result">The result, for JSON.</param>
+    /// <param name="label">The text before the payload. If null, a file or a pipe gets the payload alone, without a line end.</param>
+    /// <param name="payload">The payload.</param>
+    /// <exception cref="IOException">The result was not written.</exception>
+    public void Data<T>(T result, string? label, MessagePayload payload)
+    {
+        if (terminal.OpenBinaryOutput is not { } open)
+        {
+            Line(result, isJson ? "" : label + Content.ToDisplayText(payload));
+            return;
+        }
+
+        // One write, so that the lines of several processes do not mix in a file that they share.
+        byte[] bytes = isJson ? Utf8(ToolJson.Write(result) + Environment.NewLine)
+            : label is null ? Content.ToBytes(payload).ToArray()
+            : [.. Utf8(UntrustedText.Clean(label, int.MaxValue)), .. Content.ToBytes(payload).Span, .. Utf8(Environment.NewLine)];
+        using var output = open();
+        output.Write(bytes);
+
+        static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
     }
 
     /// <summary>Writes one result that takes several lines of text.</summary>

@@ -4,7 +4,7 @@ namespace Gossip.Tool;
 internal sealed record Received(
     DateTimeOffset Time, string From, int Type, string? Topic, IReadOnlyDictionary<string, string>? Headers, PayloadKind Encoding, object Content)
 {
-    public static void Print(Call call, MessageContext context) => call.Output.Line(
+    public static void Print(Call call, MessageContext context, bool isRaw) => call.Output.Data(
         new Received(
             context.Created,
             $"{context.Sender.Id}",
@@ -13,5 +13,6 @@ internal sealed record Received(
             context.Headers.Count > 0 ? context.Headers : null,
             context.Payload.Kind,
             Gossip.Tool.Content.ToJsonValue(context.Payload)),
-        $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  {Gossip.Tool.Content.ToDisplayText(context.Payload)}");
+        isRaw ? null : $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  ",
+        context.Payload);
 }

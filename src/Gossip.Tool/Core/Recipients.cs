@@ -27,6 +27,9 @@ internal sealed class Recipients
         });
     }
 
+    /// <summary>Whether the command line itself limits the recipients to one.</summary>
+    public bool IsSingle(Call call) => call.Get(_one) || call.Get(_nodes) is [_];
+
     public Target Read(Call call, GossipNode node)
     {
         var target = call.Get(_tag) is { } tags ? Target.Matching(tags)

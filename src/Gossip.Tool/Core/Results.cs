@@ -32,6 +32,8 @@ internal sealed record NodeReply(NodeId Node, object? Reply = null, string? Erro
 
 internal sealed record KeyDeleted(string Key, bool Deleted);
 
+internal sealed record PrefixDeleted(string Prefix, int Deleted);
+
 internal sealed record KeyIncremented(string Key, long Value);
 
 internal sealed record LockHeld(string Name, long Token);

@@ -1,4 +1,4 @@
-using Microsoft.Win32.SafeHandles;
+using System.Text;
 
 namespace Gossip.Tool;
 
@@ -12,7 +12,7 @@ internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter 
     /// <summary>The width to assume if the terminal does not report one.</summary>
     public const int DefaultWidth = 80;
 
-    private const int StandardOutputDescriptor = 1;
+    private const int EnableEscapeSequences = 4; // ENABLE_VIRTUAL_TERMINAL_PROCESSING
 
     /// <summary>Whether a person types the input, so that a prompt makes sense.</summary>
     public bool IsInteractive { get; init; }
@@ -23,31 +23,49 @@ internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter 
     /// <summary>Opens standard output as bytes. Null if it is a terminal, which would take some bytes for control codes.</summary>
     public Func<Stream>? OpenBinaryOutput { get; init; }
 
-    public static Terminal FromConsole() => new(
-        Console.In, Console.Out, Console.Error, Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : DefaultWidth)
-    {
-        IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
-        OpenBinaryInput = Console.IsInputRedirected ? Console.OpenStandardInput : null,
-        OpenBinaryOutput = Console.IsOutputRedirected ? OpenStandardOutput : null,
-    };
+    /// <summary>Tells whether standard output is a pipe whose reader has ended. <see cref="Output"/> drops its text in that case.</summary>
+    public Func<bool> IsReaderGone { get; init; } = static () => false;
 
-    /// <summary>
-    /// The console's stream ignores a pipe whose reader has ended, so a lost backup would count as a success. A file keeps that stream, because a
-    /// <see cref="FileStream"/> does not move the position that the shell shares.
-    /// </summary>
-    private static Stream OpenStandardOutput()
+    /// <summary>Opens the streams of the process. Files and pipes carry UTF-8, whatever the console's code page is.</summary>
+    public static Terminal FromConsole()
     {
-        if (!OperatingSystem.IsWindows())
+        if (OperatingSystem.IsWindows())
         {
-            var output = new FileStream(new SafeFileHandle(StandardOutputDescriptor, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-            if (!output.CanSeek)
-            {
-                return output;
-            }
-
-            output.Dispose();
+            PrepareWindowsConsole();
         }
 
-        return Console.OpenStandardOutput();
+        return new(
+            Console.IsInputRedirected ? new StreamReader(Console.OpenStandardInput()) : Console.In,
+            Console.IsOutputRedirected ? Utf8Writer(Console.OpenStandardOutput()) : Console.Out,
+            Console.IsErrorRedirected ? Utf8Writer(Console.OpenStandardError()) : Console.Error,
+            Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : DefaultWidth)
+        {
+            IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
+            OpenBinaryInput = Console.IsInputRedirected ? Console.OpenStandardInput : null,
+            OpenBinaryOutput = Console.IsOutputRedirected ? static () => new StandardOutput() : null,
+            IsReaderGone = Console.IsOutputRedirected ? StandardOutput.IsReaderGone : static () => false,
+        };
+    }
+
+    private static TextWriter Utf8Writer(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream) { AutoFlush = true });
+
+    /// <summary>With UTF-16, .NET uses the console's Unicode functions. UTF-8 would change the code page for later programs too.</summary>
+    private static void PrepareWindowsConsole()
+    {
+        if (!Console.IsInputRedirected)
+        {
+            Console.InputEncoding = Encoding.Unicode;
+        }
+
+        if (!Console.IsOutputRedirected || !Console.IsErrorRedirected)
+        {
+            Console.OutputEncoding = Encoding.Unicode;
+        }
+
+        var console = Win32.GetStdHandle(Win32.StandardOutputHandle);
+        if (Win32.GetConsoleMode(console, out var mode) != 0)
+        {
+            _ = Win32.SetConsoleMode(console, mode | EnableEscapeSequences);
+        }
     }
 }

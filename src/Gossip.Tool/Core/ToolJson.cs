@@ -30,6 +30,7 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(NodeMetadata))]
 [JsonSerializable(typeof(NodeReply))]
 [JsonSerializable(typeof(NodeResult))]
+[JsonSerializable(typeof(PrefixDeleted))]
 [JsonSerializable(typeof(PrintedRow))]
 [JsonSerializable(typeof(PublishedTarget))]
 [JsonSerializable(typeof(Received))]

@@ -35,14 +35,18 @@ internal sealed class Verb : Command
         var timeout = parsed.GetValue(CommonOptions.Timeout);
         await using var ownNodes = invocation.Shell?.Nodes.CreateForShellCommand(timeout)
             ?? new NodeKeeper(invocation.Settings, parsed, parsed.GetValue(CommonOptions.Verbose) ? invocation.Terminal.Error : null, timeout);
-        var call = new Call(parsed, invocation, ownNodes, cancellationToken);
+        await using var call = new Call(parsed, invocation, ownNodes, cancellationToken);
         try
         {
             return await run(call);
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (call.Token.IsCancellationRequested)
         {
             return call.RunsUntilCancelled ? ExitCode.Success : ExitCode.Interrupted;
+        }
+        catch (ReaderGoneException) when (call.RunsUntilCancelled)
+        {
+            return ExitCode.Success;
         }
         catch (Exception e) when (DescribeError(e) is { } known)
         {

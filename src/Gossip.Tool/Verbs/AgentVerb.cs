@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
 using Gossip.Primitives;
 
 namespace Gossip.Tool;
@@ -20,6 +21,8 @@ internal sealed class AgentVerb
     private readonly Option<string[]> _meta = new("--meta") { Description = "Metadata of the agent", HelpName = "KEY=VALUE" };
     private readonly Option<bool> _allowChanges =
         new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata with `gossip tags` and `gossip meta`" };
+    private readonly Option<bool> _raw = new("--raw") { Description = "Keep the line end of a reply that is a single line of text" };
+    private readonly Option<TimeSpan?> _grace = JobRunner.GraceOption();
 
     private AgentVerb()
     {
@@ -36,19 +39,34 @@ internal sealed class AgentVerb
             "gossip agent --on-request '129=uptime' --allow-changes",
             "gossip agent --on-topic 'deploy.*=./deploy.sh' --on-change 'logger -t cluster'")
         {
-            agent._onMessage, agent._onRequest, agent._onTopic, agent._onChange, agent._tags, agent._meta, agent._allowChanges,
+            agent._onMessage, agent._onRequest, agent._onTopic, agent._onChange, agent._tags, agent._meta, agent._allowChanges, agent._raw, agent._grace,
         };
     }
 
     private async Task<int> RunAsync(Call call)
     {
         var subscriptions = (call.Get(_onTopic) ?? []).Select(Pairs.Split).ToList();
-        var node = await call.OwnNodes.StartMemberAsync(options => Configure(call, options), created => AddHandlers(call, created), call.Token);
+        var runner = call.CreateRunner(_grace);
+        var node = await call.OwnNodes.StartMemberAsync(options => Configure(call, options), created => AddHandlers(call, runner, created), call.Token);
+        try
+        {
+            await ServeAsync(call, runner, node, subscriptions);
+            return ExitCode.Success;
+        }
+        finally
+        {
+            await node.StopAsync(CancellationToken.None); // first, so that senders choose another member while the commands clean up
+            await runner.WaitUntilIdleAsync();
+        }
+    }
+
+    private async Task ServeAsync(Call call, JobRunner runner, GossipNode node, List<KeyValuePair<string, string>> subscriptions)
+    {
         foreach (var (pattern, command) in subscriptions)
         {
             var semaphore = new SemaphoreSlim(Concurrency); // subscriptions have no concurrency limit of their own
             await node.Topics.SubscribeAsync(
-                pattern, (context, token) => HandleThrottledAsync(call, command, semaphore, context, token), cancellationToken: call.Token);
+                pattern, (context, token) => HandleThrottledAsync(call, runner, command, semaphore, context, token), cancellationToken: call.Token);
         }
 
         call.Output.Line(new AgentStarted(node.Id, node.View.Local.Address), $"Node {node.Id.DisplayName} runs at {node.View.Local.Address}. Ctrl+C stops it.");
@@ -62,12 +80,11 @@ internal sealed class AgentVerb
                 var member = change.Member.ToString();
                 var afterName = member[member.LastIndexOf($"@{change.Member.Instance.Generation:x} ", StringComparison.Ordinal)..];
                 var line = $"{change.Kind} {change.Member.Id.Prefix}{afterName}\n";
-                await ChildProcess.RunShellAsync(changeCommand, line, variables, call.Token);
+                await runner.RunShellAsync(changeCommand, Encoding.UTF8.GetBytes(line), variables, call.Token);
             }
         }
 
         await call.WaitForCancellationAsync();
-        return ExitCode.Success;
     }
 
     private void Configure(Call call, GossipOptions options)
@@ -84,31 +101,44 @@ internal sealed class AgentVerb
         }
     }
 
-    private void AddHandlers(Call call, GossipNode node)
+    private void AddHandlers(Call call, JobRunner runner, GossipNode node)
     {
         var handlerOptions = new HandlerOptions { MaxConcurrency = Concurrency };
         foreach (var (type, command) in (call.Get(_onMessage) ?? []).Select(ParseTypeAndCommand))
         {
-            node.Messages.Handle(type, (context, token) => HandleAsync(call, command, context, token), handlerOptions);
+            node.Messages.Handle(type, (context, token) => HandleAsync(call, runner, command, context, token), handlerOptions);
         }
 
         foreach (var (type, command) in (call.Get(_onRequest) ?? []).Select(ParseTypeAndCommand))
         {
             node.Messages.HandleRequest(
-                type, async (context, token) => Content.Encode((await ExecuteAsync(call, command, context, token)).TrimEnd('\r', '\n')), handlerOptions);
+                type,
+                async (context, token) => ToReply(await ExecuteAsync(call, runner, command, context, token), context.Payload, call.Get(_raw)),
+                handlerOptions);
         }
     }
 
-    private static async ValueTask HandleAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken) =>
-        await ExecuteAsync(call, command, context, cancellationToken);
+    /// <summary>
+    /// Makes a reply of a command's output. A single line of text loses its line end, so that <c>echo ok</c> answers "ok". It keeps the line end if the
+    /// request had one, so that a filter such as <c>cat</c> changes nothing.
+    /// </summary>
+    private static MessagePayload ToReply(byte[] output, MessagePayload request, bool isRaw)
+    {
+        var reply = Content.Encode(output);
+        var isOneLine = reply.Kind == PayloadKind.Text && output.Length > 0 && Array.IndexOf(output, (byte)'\n') == output.Length - 1;
+        return isOneLine && !isRaw && request.Encoded.Span is not [.., (byte)'\n'] ? MessagePayload.FromText(reply.ReadText().TrimEnd('\r', '\n')) : reply;
+    }
+
+    private static async ValueTask HandleAsync(Call call, JobRunner runner, string command, MessageContext context, CancellationToken cancellationToken) =>
+        await ExecuteAsync(call, runner, command, context, cancellationToken);
 
     private static async ValueTask HandleThrottledAsync(
-        Call call, string command, SemaphoreSlim semaphore, MessageContext context, CancellationToken cancellationToken)
+        Call call, JobRunner runner, string command, SemaphoreSlim semaphore, MessageContext context, CancellationToken cancellationToken)
     {
         await semaphore.WaitAsync(cancellationToken);
         try
         {
-            await ExecuteAsync(call, command, context, cancellationToken);
+            await ExecuteAsync(call, runner, command, context, cancellationToken);
         }
         finally
         {
@@ -117,20 +147,21 @@ internal sealed class AgentVerb
     }
 
     /// <summary>Runs the command of a handler. If the command fails, the handler throws, so the sender learns of the failure.</summary>
-    private static async Task<string> ExecuteAsync(Call call, string command, MessageContext context, CancellationToken cancellationToken)
+    private static async Task<byte[]> ExecuteAsync(Call call, JobRunner runner, string command, MessageContext context, CancellationToken cancellationToken)
     {
         var variables = Variables(
             context.Sender.Id,
             ("GOSSIP_TYPE", context.Type.ToString(CultureInfo.InvariantCulture)),
             ("GOSSIP_TOPIC", SanitizeForShell(UntrustedText.Clean(context.Topic))));
-        var (exitCode, output) = await ChildProcess.RunShellAsync(command, Content.ToDisplayText(context.Payload), variables, cancellationToken);
+        var (exitCode, bytes) = await runner.RunShellAsync(command, Content.ToBytes(context.Payload), variables, cancellationToken);
+        var output = Encoding.UTF8.GetString(bytes);
         call.Output.Line(
             new AgentCommandEnded(context.Created, context.Sender.Id, context.Type, context.Topic, command, exitCode, output),
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
         return exitCode == 0
-            ? output
+            ? bytes
             : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command ended with exit code {exitCode}"));
     }
 

@@ -9,6 +9,7 @@ internal static class HandleVerb
     {
         var types = new Argument<int[]>("TYPE") { Description = "The numbers of the message types", Arity = ArgumentArity.OneOrMore };
         var tags = new Option<string[]>("--tag") { Description = "A tag for this member, so that it receives messages sent to that tag", HelpName = "TAG" };
+        var printing = new PrintOptions();
         return new Verb(
             "handle",
             "Join as a member, and print the messages that arrive, until Ctrl+C.",
@@ -16,13 +17,14 @@ internal static class HandleVerb
             "gossip handle 128",
             "gossip handle 128 129 --tag shop --json")
         {
-            types, tags,
+            types, tags, printing.Count, printing.Raw,
         };
 
         async Task<int> RunAsync(Call call)
         {
             List<IDisposable> handlers = [];
             List<string> addedTags = [];
+            var printer = new MessagePrinter(call, printing);
             var shellMember = call.Nodes.Member;
             var node = shellMember ?? await call.OwnNodes.StartMemberAsync(Configure, AddHandlers, call.Token);
             try
@@ -36,8 +38,7 @@ internal static class HandleVerb
                 }
 
                 call.Output.Hint($"Node {node.Id.DisplayName} at {node.View.Local.Address} handles type {string.Join(", ", call.Get(types))}. Ctrl+C ends it.");
-                await call.WaitForCancellationAsync();
-                return ExitCode.Success;
+                return await printer.WaitAsync();
             }
             finally
             {
@@ -58,7 +59,7 @@ internal static class HandleVerb
 
             void AddHandlers(GossipNode created) => handlers.AddRange(call.Get(types).Distinct().Select(type => created.Messages.Handle(type, (context, _) =>
             {
-                Received.Print(call, context);
+                printer.Print(context);
                 return ValueTask.CompletedTask;
             })));
         }

@@ -18,7 +18,11 @@ internal static class LeaderVerb
     public static Command Create()
     {
         var name = new Argument<string>("NAME") { Description = "The name of the election" };
-        var command = new Argument<string[]>("COMMAND") { Description = "A program to run while this node is the leader. Put it and its arguments after --" };
+        var command = new Argument<string[]>(MisspeltOptions.CommandArgument)
+        {
+            Description = "A program to run while this node is the leader. Put it and its arguments after --",
+        };
+        var grace = JobRunner.GraceOption();
         var watch = new Option<bool>("--watch", "-w") { Description = "Print each new leader, until Ctrl+C" };
         return new Verb(
             "leader",
@@ -28,7 +32,7 @@ internal static class LeaderVerb
             "gossip leader billing --watch",
             "gossip leader billing -- ./send-bills.sh")
         {
-            name, command, watch,
+            name, command, watch, grace,
         };
 
         async Task<int> RunAsync(Call call)
@@ -36,12 +40,7 @@ internal static class LeaderVerb
             var locks = (await call.JoinForTableAsync()).Locks;
             if (call.Get(command) is { Length: > 0 } program)
             {
-                var exitCode = ExitCode.Success;
-                await locks.LeadAsync(
-                    call.Get(name),
-                    async (leadership, leadershipToken) => exitCode = await ChildProcess.RunAsync(program, LockVerb.Variables(leadership), leadershipToken),
-                    cancellationToken: call.Token);
-                return exitCode;
+                return await LeadAsync(call, locks, call.Get(name), program, call.CreateRunner(grace));
             }
 
             if (call.Get(watch))
@@ -62,6 +61,33 @@ internal static class LeaderVerb
                     holder is null
                         ? "no node leads"
                         : string.Create(CultureInfo.InvariantCulture, $"{holder.Node.Id.DisplayName} at {holder.Address}, with token {holder.Token}"));
+        }
+    }
+
+    /// <summary>Runs the program in each term of this node, until it ends by itself or the tool gets a signal.</summary>
+    private static async Task<int> LeadAsync(Call call, GossipLocks locks, string name, string[] program, JobRunner runner)
+    {
+        int? exitCode = null;
+        try
+        {
+            await locks.LeadAsync(name, RunTermAsync, cancellationToken: call.Token);
+        }
+        catch (OperationCanceledException) when (exitCode is not null)
+        {
+            // The signal has ended the program, whose exit code counts.
+        }
+
+        return exitCode ?? ExitCode.Failed;
+
+        async Task RunTermAsync(GossipLock leadership, CancellationToken termToken)
+        {
+            var result = await runner.RunAsync(leadership, program, termToken);
+            exitCode = termToken.IsCancellationRequested && !call.Token.IsCancellationRequested ? null : result;
+            if (exitCode is null)
+            {
+                call.Output.Hint($"This node no longer leads '{name}', so the command was ended. It starts again when this node is elected.");
+                await leadership.ReleaseAsync(); // ends the term, so that the node stands again
+            }
         }
     }
 }

@@ -6,13 +6,13 @@ namespace Gossip.Tool;
 /// <summary>Holds a lock while a command runs, or lists the locks.</summary>
 internal static class LockVerb
 {
-    /// <summary>The environment variable that passes the lock's fencing token to the command.</summary>
-    public const string TokenVariable = "GOSSIP_LOCK_TOKEN";
-
     public static Command Create()
     {
         var name = new Argument<string?>("NAME") { Description = "The name of the lock. Without one, all locks are listed", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Argument<string[]>("COMMAND") { Description = "A program and its arguments, after --. If omitted, the lock is held until Ctrl+C" };
+        var command = new Argument<string[]>(MisspeltOptions.CommandArgument)
+        {
+            Description = "A program and its arguments, after --. If omitted, the lock is held until Ctrl+C",
+        };
         var permits = new Option<int>("--permits")
         {
             Description = "How many nodes may hold the lock at once. All nodes must pass the same number",
@@ -20,16 +20,18 @@ internal static class LockVerb
             DefaultValueFactory = static _ => 1,
         };
         var shared = new Option<bool>("--shared") { Description = "Acquire a read lock, which other readers can hold at the same time" };
-        var wait = CommonOptions.Duration("--wait", "How long to wait for the lock. Default: wait forever");
+        var wait = CommonOptions.DurationOrZero("--wait", "How long to wait for the lock; 0 fails at once if it is held. Default: wait forever");
+        var grace = JobRunner.GraceOption();
         return new Verb(
             "lock",
             "Hold a lock while a command runs, or list all locks.",
             RunAsync,
             "gossip lock",
             "gossip lock import -- ./import.sh --all",
-            "gossip lock import --wait 10s -- ./import.sh")
+            "gossip lock import --wait 0 -- ./import.sh",
+            "gossip lock import --wait 10s --grace 1m -- ./import.sh")
         {
-            name, command, permits, shared, wait,
+            name, command, permits, shared, wait, grace,
         };
 
         async Task<int> RunAsync(Call call)
@@ -46,36 +48,19 @@ internal static class LockVerb
                 ?? throw new ToolException(ExitCode.Failed, $"Another node holds the lock '{lockName}'.");
             if (call.Get(command) is { Length: > 0 } program)
             {
-                return await RunWhileHeldAsync(held, program, call.Token);
+                return await call.CreateRunner(grace).RunAsync(held, program, call.Token) ?? throw LockLostError(held);
             }
 
             call.Output.Line(
                 new LockHeld(held.Name, held.Token),
                 string.Create(CultureInfo.InvariantCulture, $"{held.Name} is held, with token {held.Token}. Ctrl+C releases it."));
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(call.RunUntilCancelled(), held.Lost);
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation.Token).ContinueWith(static _ => { }, TaskScheduler.Default);
-            call.Token.ThrowIfCancellationRequested();
-            throw LockLostError(held);
+
+            // Unlike other endless verbs, this one outlasts its reader: a script may read that line and then rely on the lock.
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(call.Token, held.Lost);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return call.Token.IsCancellationRequested ? ExitCode.Success : throw LockLostError(held);
         }
     }
-
-    /// <summary>Runs a program, and kills it if the lock is lost. The program receives the fencing token in an environment variable.</summary>
-    public static async Task<int> RunWhileHeldAsync(GossipLock held, string[] program, CancellationToken cancellationToken)
-    {
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, held.Lost);
-        try
-        {
-            return await ChildProcess.RunAsync(program, Variables(held), cancellation.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw LockLostError(held);
-        }
-    }
-
-    /// <summary>Gets the environment variables for a program that runs under a lock.</summary>
-    public static Dictionary<string, string> Variables(GossipLock held) =>
-        new(StringComparer.Ordinal) { [TokenVariable] = held.Token.ToString(CultureInfo.InvariantCulture) };
 
     private static ToolException LockLostError(GossipLock held) =>
         new(ExitCode.Failed, $"The lock '{held.Name}' was lost: this node is cut off from the voters, or was paused. "

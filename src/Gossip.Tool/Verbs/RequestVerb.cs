@@ -8,6 +8,7 @@ internal static class RequestVerb
     public static Command Create()
     {
         var (type, content, recipients, options) = (MessageType.Argument(), new Content(), new Recipients(), new MessageOptions(allowBestEffort: false));
+        var raw = PrintOptions.RawOption();
         var verb = new Verb(
             "request",
             "Send a request to members, and print each reply.",
@@ -16,7 +17,7 @@ internal static class RequestVerb
             "gossip request 129 tea --tag shop --one --timeout 30s",
             "gossip request 129 tea --all --json")
         {
-            type,
+            type, raw,
         };
         content.AddTo(verb);
         recipients.AddTo(verb);
@@ -27,6 +28,7 @@ internal static class RequestVerb
         {
             var payload = await content.ReadAsync(call);
             var node = await call.JoinAsync();
+            var isRaw = call.Get(raw) || (recipients.IsSingle(call) && call.Output.IsBinary);
             var (replies, failures) = (0, 0);
             await foreach (var result in node.Messages.RequestEachAsync(
                 recipients.Read(call, node), call.Get(type), payload, options.ForRequest(call), call.Token))
@@ -34,15 +36,20 @@ internal static class RequestVerb
                 if (result.Succeeded)
                 {
                     replies++;
-                    call.Output.Line(
-                        new NodeReply(result.Target.Id, Content.ToJsonValue(result.Reply)),
-                        $"{result.Target.Id.DisplayName}  {Content.ToDisplayText(result.Reply)}");
+                    call.Output.Data(
+                        new NodeReply(result.Target.Id, Content.ToJsonValue(result.Reply)), isRaw ? null : $"{result.Target.Id.DisplayName}  ", result.Reply);
+                    continue;
+                }
+
+                failures++;
+                var failure = $"{result.Target.Id.DisplayName}  failed: {result.Error!.Message}";
+                if (isRaw && !call.Output.IsJson)
+                {
+                    call.Output.Hint(failure); // it must not pass for a reply
                 }
                 else
                 {
-                    failures++;
-                    call.Output.Line(
-                        new NodeReply(result.Target.Id, Error: result.Error!.Message), $"{result.Target.Id.DisplayName}  failed: {result.Error.Message}");
+                    call.Output.Line(new NodeReply(result.Target.Id, Error: result.Error.Message), failure);
                 }
             }
 

@@ -29,10 +29,14 @@ internal static class ShellVerb
             call.Output.Hint(
                 $"Members of cluster '{call.Nodes.ClusterName}': {MemberHelpers.Members(node).Count(static member => member.IsPresent)}. "
                 + "`--help` lists the commands, `exit` ends the shell.");
-            var exitCode = ExitCode.Success;
+            var (exitCode, usualMode) = (ExitCode.Success, call.Terminal.IsInteractive ? new TerminalMode() : null);
             while (!call.Token.IsCancellationRequested && await ReadAsync(call, editor) is { } line and not ("exit" or "quit"))
             {
+                // .NET leaves echo and line editing off after it has read a key, but a program under `lock` needs them.
+                var editingMode = usualMode is null ? null : new TerminalMode();
+                usualMode?.Restore();
                 exitCode = await RunLineAsync(call, line) ?? exitCode;
+                editingMode?.Restore();
             }
 
             return exitCode;
@@ -43,7 +47,7 @@ internal static class ShellVerb
     {
         if (!call.Terminal.IsInteractive)
         {
-            return (await call.Terminal.Input.ReadLineAsync(call.Token))?.Trim();
+            return (await call.Terminal.Input.ReadLineAsync(call.Token).AsTask().WaitAsync(call.Token))?.Trim();
         }
 
         // At the prompt, Ctrl+C clears the line. While a command is running, Ctrl+C cancels the command.

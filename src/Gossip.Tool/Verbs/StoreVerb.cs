@@ -33,7 +33,7 @@ internal static class StoreVerb
                 throw new ToolException(ExitCode.Failed, $"The store has no key '{call.Get(key)}'.");
             }
 
-            call.Output.Line(Entry.Of(entry), Content.ToDisplayText(entry.Value));
+            call.Output.Data(Entry.Of(entry), label: null, entry.Value);
             return ExitCode.Success;
         }
     }
@@ -73,18 +73,42 @@ internal static class StoreVerb
 
     private static Verb Delete()
     {
-        var key = Key();
-        return new Verb("delete", "Remove a key.", RunAsync, "gossip store delete color")
+        var key = new Argument<string?>("KEY") { Description = "The key", Arity = ArgumentArity.ZeroOrOne };
+        var prefix = new Option<string>("--prefix") { Description = "Remove all keys that start with this prefix", HelpName = "PREFIX" };
+        return new Verb("delete", "Remove a key, or all keys with a prefix.", RunAsync, "gossip store delete color", "gossip store delete --prefix session/")
         {
-            key,
+            key, prefix,
         };
 
-        async Task<int> RunAsync(Call call)
+        Task<int> RunAsync(Call call) => (call.Get(key), call.Get(prefix)) switch
         {
-            var isDeleted = await (await call.JoinForTableAsync()).Store.DeleteAsync(call.Get(key), cancellationToken: call.Token);
-            call.Output.Line(new KeyDeleted(call.Get(key), isDeleted), isDeleted ? "deleted" : "no such key");
-            return isDeleted ? ExitCode.Success : ExitCode.Failed;
+            ({ } one, null) => DeleteKeyAsync(call, one),
+            (null, { Length: > 0 } start) => DeletePrefixAsync(call, start),
+
+            // An empty prefix is most often a variable that a script has not set.
+            _ => throw new ToolException(ExitCode.Usage, "Give either a key, or --prefix with at least one character."),
+        };
+    }
+
+    private static async Task<int> DeleteKeyAsync(Call call, string key)
+    {
+        var isDeleted = await (await call.JoinForTableAsync()).Store.DeleteAsync(key, cancellationToken: call.Token);
+        call.Output.Line(new KeyDeleted(key, isDeleted), isDeleted ? "deleted" : "no such key");
+        return isDeleted ? ExitCode.Success : ExitCode.Failed;
+    }
+
+    private static async Task<int> DeletePrefixAsync(Call call, string prefix)
+    {
+        var store = (await call.JoinForTableAsync()).Store;
+        var keys = await store.EnumerateAsync(prefix, call.Token).Select(static entry => entry.Key).ToListAsync(call.Token);
+        foreach (var part in keys.Chunk(StoreTransaction.MaxCount))
+        {
+            await store.CommitAsync(changes => Array.ForEach(part, key => changes.Delete(key)), call.Token);
         }
+
+        call.Output.Line(
+            new PrefixDeleted(prefix, keys.Count), string.Create(CultureInfo.InvariantCulture, $"deleted {keys.Count} {(keys.Count == 1 ? "key" : "keys")}"));
+        return keys.Count > 0 ? ExitCode.Success : ExitCode.Failed;
     }
 
     private static Verb Increment()
@@ -132,9 +156,10 @@ internal static class StoreVerb
             var store = (await call.JoinForTableAsync()).Store;
             await foreach (var change in store.WatchAsync(call.Get(prefix), cancellationToken: call.RunUntilCancelled()))
             {
-                call.Output.Line(
+                call.Output.Data(
                     change.Entry is { } entry ? Entry.Of(entry) : new Entry(change.Key, null, null),
-                    $"{change.Key}  {(change.Entry is { } current ? Content.ToDisplayText(current.Value) : "(removed)")}");
+                    $"{change.Key}  ",
+                    change.Entry?.Value ?? MessagePayload.FromText("(removed)"));
             }
 
             return ExitCode.Success;

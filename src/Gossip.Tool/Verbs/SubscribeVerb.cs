@@ -9,28 +9,51 @@ internal static class SubscribeVerb
     {
         var pattern = new Argument<string>("PATTERN") { Description = "A topic or pattern. * matches one level, and a final > matches one or more levels" };
         var group = new Option<string>("--queue-group") { Description = "Join a queue group: only one subscriber gets each publication", HelpName = "NAME" };
+        var printing = new PrintOptions();
         return new Verb(
             "subscribe",
             "Print what is published to a topic, until Ctrl+C.",
             RunAsync,
             "gossip subscribe 'orders.*.created'",
-            "gossip subscribe 'orders.>' --json")
+            "gossip subscribe 'orders.>' --json",
+            "gossip subscribe jobs --queue-group workers --count 1")
         {
-            pattern, group,
+            pattern, group, printing.Count, printing.Raw,
         };
 
         async Task<int> RunAsync(Call call)
         {
             var node = await call.JoinAsync();
-            await using var inbox =
-                await node.Topics.OpenInboxAsync(call.Get(pattern), new SubscribeOptions { QueueGroup = call.Get(group), Timeout = call.Timeout }, call.Token);
-            call.Output.Hint($"Subscribed to {call.Get(pattern)}. Ctrl+C ends it.");
-            await foreach (var publication in inbox.WithCancellation(call.RunUntilCancelled()))
+            var printer = new MessagePrinter(call, printing);
+            var subscribing = new TaskCompletionSource<IAsyncDisposable>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var options = new SubscribeOptions
             {
-                Received.Print(call, publication);
-            }
+                QueueGroup = call.Get(group),
+                Timeout = call.Timeout,
+                Ordering = MessageOrdering.BySender,
+                MaxConcurrency = 1,
+            };
+            await using var subscription = await node.Topics.SubscribeAsync(call.Get(pattern), HandleAsync, options, call.Token);
+            subscribing.SetResult(subscription);
+            call.Output.Hint($"Subscribed to {call.Get(pattern)}. Ctrl+C ends it.");
+            return await printer.WaitAsync();
 
-            return ExitCode.Success;
+            async ValueTask HandleAsync(MessageContext context, CancellationToken cancellationToken)
+            {
+                var own = await subscribing.Task.WaitAsync(cancellationToken);
+                try
+                {
+                    printer.Print(context);
+                }
+                finally
+                {
+                    if (printer.IsDone)
+                    {
+                        // Before the next publication begins, so that its publisher passes it to another subscriber of the queue group.
+                        _ = own.DisposeAsync().AsTask();
+                    }
+                }
+            }
         }
     }
 }

@@ -1,0 +1,52 @@
+using System.Globalization;
+using System.IO.Pipes;
+using System.Text;
+
+namespace Gossip.Tool;
+
+/// <summary>
+/// Kills process groups and their descendants if the tool ends before it has disposed the watchdog. It is a shell that waits for the end of a pipe, which
+/// the kernel closes however the tool ends. It has a process group of its own, so it survives a signal to the tool's group.
+/// </summary>
+internal sealed class Watchdog : IDisposable
+{
+    /// <summary>Does not suspend the processes while it lists them: the kernel sends SIGHUP to a suspended group whose parent ends.</summary>
+    private const string Script = """
+        trap '' HUP INT QUIT TERM
+        exec >/dev/null 2>&1
+        tree() {
+          echo "-$1 $1"
+          for child in $(cat /proc/"$1"/task/*/children || pgrep -P "$1"); do tree "$child"; done
+        }
+        groups=
+        while read -r line; do groups=$line; done
+        kill -s KILL -- $(for group in $groups; do tree "$group"; done)
+        """;
+
+    private readonly AnonymousPipeServerStream _pipe = new(PipeDirection.Out);
+
+    public Watchdog() => Id = UnixProcess.Start(["/bin/sh", "-c", Script.ReplaceLineEndings("\n"), "gossip-watchdog"], [], group: 0, _pipe, output: null);
+
+    /// <summary>The id of the process and of its group. No other process can get it before disposal.</summary>
+    public int Id { get; }
+
+    /// <summary>Replaces the list of processes and groups.</summary>
+    public void Guard(IEnumerable<int> groups)
+    {
+        try
+        {
+            _pipe.Write(Encoding.ASCII.GetBytes(string.Join(' ', groups.Select(static group => group.ToString(CultureInfo.InvariantCulture))) + "\n"));
+        }
+        catch (IOException)
+        {
+            // The watchdog was killed. The tool still ends the job itself.
+        }
+    }
+
+    public void Dispose()
+    {
+        _ = Libc.Kill(Id, Libc.SigKill);
+        UnixProcess.Wait(Id, static _ => { });
+        _pipe.Dispose();
+    }
+}

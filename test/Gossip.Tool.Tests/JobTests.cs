@@ -1,0 +1,209 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Gossip.Tests;
+using Gossip.Tests.Transport;
+using Xunit;
+
+namespace Gossip.Tool.Tests;
+
+/// <summary>
+/// The commands of <c>lock</c>, <c>leader</c> and <c>agent</c>. All processes of a command write to one pipe, so the end of that pipe shows that none is left.
+/// </summary>
+public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, IDisposable
+{
+    /// <summary>Longer than any test waits.</summary>
+    private const string LongGrace = "1h";
+
+    /// <summary>Ends with the test's folder, also when the test fails.</summary>
+    private const string Work = "while [ -e job.sh ]; do sleep 0.05; done";
+
+    /// <summary>After a signal, cleans up until the test creates the file "go".</summary>
+    private const string Tidy = $"""
+        ulimit -c 0
+        for name in HUP INT QUIT TERM; do trap "echo got $name; while [ -e job.sh ] && [ ! -e go ]; do sleep 0.05; done; echo tidy; exit 7" $name; done
+        echo started; {Work}
+        """;
+
+    /// <summary>Ignores signals, and has an orphan and a child in a process group of its own.</summary>
+    private const string Stubborn = $"""
+        trap '' TERM
+        ( ({Work}) & )
+        bash -c 'set -m; (echo started; {Work}) & wait'
+        """;
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gossip-tool-job-");
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("lock", "HUP")]
+    [InlineData("lock", "INT")]
+    [InlineData("lock", "QUIT")]
+    [InlineData("leader", "TERM")]
+    public async Task Signal_is_passed_on_and_the_lock_is_held_during_the_cleanup(string verb, string signal)
+    {
+        Skipping.Unless(OperatingSystem.IsLinux(), "It needs GNU env, to undo the signals that the test's caller ignores.");
+        await using var tool = Start(Tidy, ["env", "--default-signal", .. cluster.CommandLine(verb, signal, "--grace", LongGrace, "--", "sh", "job.sh")]);
+        await tool.WhenAsync("started");
+
+        await TestProcess.RunAsync(new ProcessStartInfo("/bin/sh", ["-c", $"kill -s {signal} {tool.Id}"]));
+        await tool.WhenAsync($"got {signal}");
+        Assert.Null(await cluster.First.Locks.TryAcquireAsync(signal, cancellationToken: Token));
+        Write("go", "");
+
+        Assert.Equal(7, await tool.WaitForExitAsync());
+        await using var next = await cluster.First.Locks.AcquireAsync(signal, cancellationToken: Token).InTime();
+    }
+
+    [Fact]
+    public async Task Command_and_its_descendants_end_when_the_tool_is_killed()
+    {
+        var command = SystemShell.Command("exec sh job.sh", "echo started& ping -n 1000 127.0.0.1");
+        await using var tool = Start(Stubborn, cluster.CommandLine(["lock", "killed", "--", .. command]));
+        await tool.WhenAsync("started");
+
+        tool.Kill();
+
+        await tool.WaitForExitAsync();
+    }
+
+    [Fact]
+    public async Task Command_reads_the_terminal()
+    {
+        Skipping.Unless(OperatingSystem.IsLinux() && File.Exists("/usr/bin/script"), "It needs `script` of util-linux for a terminal.");
+        var line = string.Join(' ', cluster.CommandLine("lock", "terminal", "--", "sh", "job.sh").Select(static word => $"'{word}'"));
+        Write("caller.sh", $"{line}; echo code $?; read word; echo caller read $word");
+        await using var terminal = Start("echo started; read word </dev/tty; echo command read $word; exit 7", ["script", "-qec", "sh caller.sh", "/dev/null"]);
+        await terminal.WhenAsync("started");
+
+        await terminal.WriteLineAsync("tea");
+        await terminal.WhenAsync("code 7");
+        await terminal.WriteLineAsync("milk");
+
+        await terminal.WhenAsync("caller read milk");
+        Assert.Contains("command read tea", terminal.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("agent")]
+    public async Task Verb_waits_for_a_child_that_cleans_up_after_its_shell_has_ended(string verb)
+    {
+        await using var output = await ListenAsync(Tidy);
+        var line = $"{Redirect}; sh job.sh; echo not reached";
+        var tool = verb == "lock"
+            ? cluster.Start("lock", "child", "--grace", LongGrace, "--", "/bin/sh", "-c", line)
+            : cluster.Start("agent", "--grace", LongGrace, "--on-topic", $"work={line}");
+        if (verb == "agent")
+        {
+            await tool.ShowsAsync("Ctrl+C stops it");
+            await Awaiting.UntilAsync(async () =>
+                !(await cluster.First.Topics.PublishAsync("work", 128, MessagePayload.Empty, new() { Timeout = TimeSpan.FromHours(1), Delivery = Delivery.BestEffort }, Token)).IsEmpty);
+        }
+
+        await output.WhenAsync("started");
+        tool.Signal(PosixSignal.SIGTERM);
+        await output.WhenAsync("got TERM");
+        Assert.True(verb == "agent" || await cluster.First.Locks.TryAcquireAsync("child", cancellationToken: Token) is null);
+        _ = tool.Output; // fails if the verb has ended
+        Write("go", "");
+
+        Assert.Equal(verb == "lock" ? 128 + 15 : ExitCode.Success, (await tool.EndAsync()).ExitCode);
+        await output.WaitForExitAsync();
+        Assert.Equal(["started", "got TERM", "tidy"], output.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    [Fact]
+    public async Task Command_that_ignores_the_signal_is_killed_with_its_descendants()
+    {
+        await using var output = await ListenAsync(Stubborn);
+        var tool = cluster.Start("lock", "stubborn", "--grace", "10ms", "--", "/bin/sh", "-c", $"{Redirect}; exec sh job.sh");
+        await output.WhenAsync("started");
+
+        tool.Signal(PosixSignal.SIGTERM);
+
+        Assert.Equal(128 + 9, (await tool.EndAsync()).ExitCode);
+        await output.WaitForExitAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lost_lock_kills_the_command_without_a_grace_period(bool isCleaningUp)
+    {
+        await using var output = await ListenAsync(isCleaningUp ? Tidy : Stubborn);
+        using var interrupts = new Interrupts();
+        using var loss = new CancellationTokenSource();
+        await using var held = new LockUntil(loss.Token);
+        var running = new JobRunner(interrupts, TimeSpan.FromHours(1), Token).RunAsync(held, ["/bin/sh", "-c", $"{Redirect}; exec sh job.sh"], Token);
+        await output.WhenAsync("started");
+        if (isCleaningUp)
+        {
+            interrupts.Receive(PosixSignal.SIGTERM);
+            await output.WhenAsync("got TERM");
+        }
+
+        await loss.CancelAsync();
+
+        Assert.Null(await running.InTime());
+        await output.WaitForExitAsync();
+    }
+
+    [Fact]
+    public async Task Command_that_ends_by_itself_may_leave_a_service_running()
+    {
+        await using var output = await ListenAsync("while [ -e job.sh ] && [ ! -e go ]; do sleep 0.05; done; echo alive");
+
+        Assert.Equal(ExitCode.Success, (await cluster.RunAsync("lock", "deploy", "--", "/bin/sh", "-c", $"{Redirect}; sh job.sh &")).ExitCode);
+        Write("go", "");
+
+        await output.WhenAsync("alive");
+    }
+
+    [Fact]
+    public async Task Shell_line_keeps_its_quotes()
+    {
+        using var interrupts = new Interrupts();
+        var line = SystemShell.Line("echo '\"a  b\"'", "echo \"a  b\"");
+
+        var (exitCode, output) = await new JobRunner(interrupts, grace: null, Token).RunShellAsync(line, default, new Dictionary<string, string>(), Token);
+
+        Assert.Equal((0, "\"a  b\"" + Environment.NewLine), (exitCode, System.Text.Encoding.UTF8.GetString(output)));
+    }
+
+    /// <summary>The start of a line that runs in the test's folder and writes to the pipe of <see cref="ListenAsync"/>.</summary>
+    private string Redirect => $"cd '{_folder.FullName}'; exec >pipe 2>/dev/null";
+
+    private void Write(string name, string text) => File.WriteAllText(Path.Combine(_folder.FullName, name), text.ReplaceLineEndings("\n"));
+
+    private TestProcess Start(string script, string[] command)
+    {
+        Write("job.sh", script);
+        return TestProcess.Start(new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = _folder.FullName });
+    }
+
+    /// <summary>Writes the script, and starts the reader of a named pipe.</summary>
+    private async Task<TestProcess> ListenAsync(string script)
+    {
+        SystemShell.SkipOnWindows();
+        await TestProcess.RunAsync(new ProcessStartInfo("mkfifo", [Path.Combine(_folder.FullName, "pipe")]));
+        return Start(script, ["cat", "pipe"]);
+    }
+
+    private sealed class LockUntil(CancellationToken lost) : GossipLock
+    {
+        public override string Name => "test";
+
+        public override long Token => 1;
+
+        public override CancellationToken Lost => lost;
+
+        public override bool IsHeld => !lost.IsCancellationRequested;
+
+        public override Task ConfirmAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
+
+        public override Task ReleaseAsync(NodeId next = default) => Task.CompletedTask;
+    }
+}
