@@ -1,7 +1,6 @@
 using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Primitives;
-using Gossip.Security;
 using Gossip.Transport;
 using Gossip.Wire;
 

@@ -209,21 +209,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
 
         if (header.Kind == PacketKind.Refusal)
         {
-            if (sealedConnection.IsTrusted && _keys.Ring.Primary is { } primary)
-            {
-                _owner.OnRefusedByPeer(sealedConnection.RemoteEndpoint, primary.Id);
-            }
-
-            if (!TryReportMismatch(sealedConnection))
-            {
-                CloseUnauthenticated(sealedConnection); // a bogus refusal: this node has sent nothing here that the peer could refuse
-            }
-            else if (header.ClusterHash == ClusterInquiry.ClusterHash)
-            {
-                CloseUnauthenticated(sealedConnection); // first, so that the next join does not use a connection that the peer is closing
-                Inquiry?.OnRefused(sealedConnection.Peer);
-            }
-
+            OnRefusal(sealedConnection, header);
             return;
         }
 
@@ -359,6 +345,25 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var verdict = opener.Open(ring, header, packet, destination);
         Counters.Count(verdict);
         return verdict;
+    }
+
+    /// <summary>Handles the peer's refusal of a frame of this node.</summary>
+    private void OnRefusal(SealedConnection connection, in PacketHeader header)
+    {
+        if (connection.IsTrusted && _keys.Ring.Primary is { } primary)
+        {
+            _owner.OnRefusedByPeer(connection.RemoteEndpoint, primary.Id);
+        }
+
+        if (!TryReportMismatch(connection))
+        {
+            CloseUnauthenticated(connection); // a bogus refusal: this node has sent nothing here that the peer could refuse
+        }
+        else if (header.ClusterHash == ClusterInquiry.ClusterHash)
+        {
+            CloseUnauthenticated(connection); // first, so that the next join does not use a connection that the peer is closing
+            Inquiry?.OnRefused(connection.Peer);
+        }
     }
 
     /// <summary>
