@@ -53,7 +53,7 @@ internal static class GrainCalls
     /// <summary>Runs the silo until its input ends.</summary>
     public static async Task<int> RunSiloAsync(int siloPort, int gatewayPort)
     {
-        using var host = SiloHost.BuildForDevelopment(new SiloSettings(Cluster, Cluster, siloPort, gatewayPort, Address: $"{IPAddress.Loopback}:0", Seeds: []), siloPort);
+        using var host = SiloHost.BuildForDevelopment(new SiloSettings(Cluster, Cluster, siloPort, gatewayPort, Address: "127.0.0.1:0", Seeds: []), siloPort);
         await host.StartAsync();
         Console.Out.WriteLine("ready");
         while (await Task.Run(Console.In.ReadLine) is not null)
