@@ -99,6 +99,26 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Equal(workshop.Version, (await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "--version")).Split('+')[0].Trim());
     }
 
+    /// <summary>The agent is the portable tool, which other platforms get. The native one has no reflection, which only a real call can show.</summary>
+    [Fact]
+    public async Task Native_and_portable_tool_talk_to_each_other()
+    {
+        Skipping.Unless(OperatingSystem.IsLinux() && HasLinker, "This test expects the native package that Linux makes with the linker of clang or gcc.");
+        await workshop.WithPackagesAsync();
+        var (folder, address) = (workshop.NewFolder(), $"127.0.0.1:{FreePorts.FindConsecutive(1)}");
+        await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--version", workshop.Version, "--tool-path", "tools");
+        await ZipFile.ExtractToDirectoryAsync(Path.Combine(workshop.Packages, $"Orleans.Gossip.Tool.any.{workshop.Version}.nupkg"), folder, TestContext.Current.CancellationToken);
+        string[] cluster = ["--cluster", $"{Guid.NewGuid():N}", "--seed", address, "--timeout", "1m"];
+        await using var agent = TestProcess.Start(
+            "dotnet", [Path.Combine(folder, "tools", "net10.0", "any", "Gossip.Tool.dll"), "agent", "--option", $"BindAddress={address}", "--on-request", "129=cat", .. cluster]);
+        await agent.WhenAsync("Ctrl+C stops it");
+
+        var native = Path.Combine(folder, "tools", "gossip");
+        Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(File.ResolveLinkTarget(native, returnFinalTarget: true)!.FullName)!, "*.dll"));
+        Assert.Contains($"\"address\":\"{address}\"", await Workshop.RunAsync(folder, native, ["members", "--json", .. cluster]), StringComparison.Ordinal);
+        Assert.Contains("tea", await Workshop.RunAsync(folder, native, ["request", "129", "tea", "--all", "--json", .. cluster]), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Silo_of_the_docs_runs_twice_on_one_machine_and_returns_after_a_crash()
     {
@@ -165,7 +185,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var packages = Directory.GetFiles(workshop.Packages, "*.nupkg");
-        Assert.Equal(8, packages.Length);
+        Assert.Equal(8, packages.Count(static package => !ToolOfOnePlatform().IsMatch(package)));
         Assert.All(packages, CheckDescription);
         Assert.Matches(@"^0\.3\.\d{10}(\.\d+)?$", workshop.Version);
         Assert.All(packages, package => Assert.EndsWith($".{workshop.Version}.nupkg", package, StringComparison.Ordinal));
@@ -199,6 +219,11 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         }
 
         Assert.DoesNotMatch(@"\]\((?!https://)", Read("README.md")); // a package page has no other files
+        if (package.Contains("Orleans.Gossip.Tool.", StringComparison.Ordinal) && !archive.Entries.Any(static entry => entry.Name == "Gossip.Tool.dll"))
+        {
+            return; // the tool's list of platforms, or its native code
+        }
+
         Assert.True(File.Exists(Path.ChangeExtension(package, ".snupkg")), $"{package} has no symbols.");
         Assert.Contains(archive.Entries, static entry => entry.Name.Contains("Gossip", StringComparison.OrdinalIgnoreCase) && entry.Name.EndsWith(".xml", StringComparison.Ordinal));
 
@@ -211,6 +236,9 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>The log message of a silo with one active silo beside it, at that port.</summary>
     private static string Watches(string port) => $"(actively ping) 1 silos: [S127.0.0.1:{port}";
+
+    [GeneratedRegex(@"Orleans\.Gossip\.Tool\.[a-z]")]
+    private static partial Regex ToolOfOnePlatform();
 
     [GeneratedRegex(@"^```csharp\r?\n(?<code>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex FirstExample();
