@@ -10,8 +10,8 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 /// <remarks>
 /// Options are read from three sources, and later ones override earlier ones. First come the configuration section <c>Gossip</c> and any code that
-/// configures <see cref="GossipOptions"/> on the host. Next is the section <c>Orleans:Clustering</c>, if it selects this provider. Last is the code
-/// that configures the silo or client.
+/// configures <see cref="GossipOptions"/> on the host. Next is the section <c>Orleans:Clustering</c>, unless it selects another provider. Last is
+/// the code that configures the silo or client.
 /// </remarks>
 public sealed class GossipClusteringOptions : GossipOptions
 {

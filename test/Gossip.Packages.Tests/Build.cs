@@ -8,7 +8,10 @@ internal static class Build
     /// <summary>The root folder of the repository.</summary>
     public static string Checkout { get; } = Read(nameof(Checkout));
 
-    /// <summary>The version of Microsoft.Orleans.* that the product is built with.</summary>
+    /// <summary>The version of Microsoft.Orleans.* that the provider is built with, and asks for.</summary>
+    public static string OldestOrleansVersion { get; } = Read(nameof(OldestOrleansVersion));
+
+    /// <summary>The newest version of Microsoft.Orleans.*, which tests and samples use.</summary>
     public static string OrleansVersion { get; } = Read(nameof(OrleansVersion));
 
     private static string Read(string name) =>

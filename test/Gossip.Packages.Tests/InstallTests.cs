@@ -24,14 +24,17 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("worker received: hello", await project.RunAsync(), StringComparison.Ordinal);
     }
 
+    /// <summary>The second run finds the data of the first.</summary>
     [Fact]
-    public async Task Package_in_a_new_worker_runs_a_silo_with_a_client()
+    public async Task Package_in_a_new_worker_runs_a_silo_on_the_oldest_and_the_newest_Orleans()
     {
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "worker", "Silo");
-        await project.AddPackageAsync("Microsoft.Orleans.Server", Build.OrleansVersion);
         await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
-        Assert.Contains("The grain says: hello, client", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
+        Assert.Contains($"Orleans {Build.OldestOrleansVersion} says: hello, client; visits: 1, reminders: 1", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
+
+        await project.AddPackageAsync("Microsoft.Orleans.Server", Build.OrleansVersion);
+        Assert.Contains($"Orleans {Build.OrleansVersion} says: hello, client; visits: 2, reminders: 2", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
     }
 
     [Theory]

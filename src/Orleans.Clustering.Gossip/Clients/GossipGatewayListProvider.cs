@@ -11,7 +11,8 @@ namespace Orleans.Clustering.Gossip;
 /// provider, because Orleans asks for gateways before the client's lifecycle begins. If the table cannot be read, the previous list is returned, because the
 /// silos may still be running.
 /// </summary>
-internal sealed partial class GossipGatewayListProvider(
+/// <remarks>The methods with a cancellation token are virtual for the same reason as those of <see cref="GossipMembershipTable"/>.</remarks>
+internal partial class GossipGatewayListProvider(
     GossipNode node, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
     : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver
 {
@@ -30,7 +31,7 @@ internal sealed partial class GossipGatewayListProvider(
 
     public Task<IList<Uri>> GetGateways() => GetGatewaysAsync(CancellationToken.None);
 
-    public async Task InitializeGatewayListProviderAsync(CancellationToken cancellationToken)
+    public virtual async Task InitializeGatewayListProviderAsync(CancellationToken cancellationToken)
     {
         await _start.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (options.Value.ClientSeedsMustResolve && node.View.Members.Length == 1)
@@ -44,7 +45,7 @@ internal sealed partial class GossipGatewayListProvider(
         }
     }
 
-    public async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken)
+    public virtual async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken)
     {
         await _start.WaitAsync(cancellationToken).ConfigureAwait(false);
         try

@@ -73,7 +73,8 @@ internal sealed class SiloClusteringValidator(
     IOptions<ClusterOptions> cluster,
     IEnumerable<IValidateOptions<GossipOptions>> validators,
     IOptions<EndpointOptions> endpoints,
-    IOptions<ClusterMembershipOptions> membership)
+    IOptions<ClusterMembershipOptions> membership,
+    KubernetesPod pod)
     : ClusteringOptionsValidator(options, cluster, validators)
 {
     /// <summary>
@@ -92,6 +93,7 @@ internal sealed class SiloClusteringValidator(
     {
         CheckStopWithoutMajorityAfter(failures);
         var silo = endpoints.Value;
+        pod.Check(silo, Options, failures);
         CheckPortIsFree(silo.SiloListeningEndpoint, silo.SiloPort, nameof(EndpointOptions.SiloPort), failures);
         CheckPortIsFree(silo.GatewayListeningEndpoint, silo.GatewayPort, nameof(EndpointOptions.GatewayPort), failures);
         if (Options.BindAddress is { } bind && PortOf(bind) is > 0 and var port)

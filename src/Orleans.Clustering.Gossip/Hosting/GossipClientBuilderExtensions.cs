@@ -21,7 +21,7 @@ public static class GossipClientBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        services.AddGossipClustering();
+        services.AddGossipClustering(builder.Configuration);
         if (services.Any(static service => service.ServiceType == typeof(GossipGatewayListProvider)))
         {
             return builder;

@@ -1,4 +1,5 @@
 using Gossip;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -10,7 +11,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Registers the services that silos and clients share.</summary>
 internal static class GossipClusteringServices
 {
-    public static void AddGossipClustering(this IServiceCollection services)
+    public static void AddGossipClustering(this IServiceCollection services, IConfiguration configuration)
     {
         if (services.Any(static service => service.ServiceType == typeof(GossipSilos)))
         {
@@ -20,6 +21,7 @@ internal static class GossipClusteringServices
         services.AddGossipNode();
         services.Insert(0, ServiceDescriptor.Singleton<IGeneralizedCodec, GossipExceptionCodec>()); // Orleans uses the first codec that accepts a type
         services.AddSingleton(static provider => new GossipSilos(provider.GetRequiredService<GossipNode>()));
+        ProviderSection.Clustering.Use<GossipClusteringOptions>(services, configuration, Options.DefaultName, GossipProviderBuilder.Bind);
 
         // The host's configuration of GossipOptions is applied first, so that GossipClusteringOptions can override it. Code that resolves
         // GossipOptions, such as the node, gets the same combined instance.

@@ -36,9 +36,9 @@ internal sealed class GossipExceptionCodec(ExceptionCodec orleans) : IGeneralize
         var keepsType = (IsSupportedType(type) || orleans.IsSupportedType(type)) && type.Name.EndsWith(nameof(Exception), StringComparison.Ordinal);
         ReferenceCodec.MarkValueField(writer.Session);
         writer.WriteStartObject(fieldIdDelta, expectedType!, typeof(ExceptionCodec));
-        StringCodec.WriteField(ref writer, 0, (keepsType ? type : typeof(Exception)).FullName);
+        StringCodec.WriteField(ref writer, 0, (keepsType ? type : typeof(Exception)).FullName!);
         StringCodec.WriteField(ref writer, 1, keepsType || type == typeof(Exception) ? error.Message : $"{type}: {error.Message}");
-        StringCodec.WriteField(ref writer, 1, error.StackTrace);
+        StringCodec.WriteField(ref writer, 1, error.StackTrace!); // the codec accepts null
         WriteField(ref writer, 1, typeof(Exception), error.InnerException);
         Int32Codec.WriteField(ref writer, 1, error.HResult);
         if (orleans.GetDataProperty(error)?.Where(static item => IsPlain(item.Key) && IsPlain(item.Value)).ToDictionary() is { } data)

@@ -3,7 +3,6 @@ using Gossip.Primitives;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
 using Orleans.Providers;
 
@@ -13,14 +12,11 @@ using Orleans.Providers;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Configures gossip clustering from the section <c>Orleans:Clustering</c> if it has <c>ProviderType = Gossip</c>. The section's keys are the names
+/// Chooses gossip clustering if the section <c>Orleans:Clustering</c> has <c>ProviderType = Gossip</c>, and reads that section. Its keys are the names
 /// of the options. Seeds can also be given as a comma-separated connection string, which is how .NET Aspire and other tools provide them.
 /// </summary>
 internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
 {
-    /// <summary>The configuration key that Orleans uses to select a provider.</summary>
-    public const string ProviderType = "ProviderType";
-
     /// <summary>The configuration key that .NET Aspire sets to the name of a provider's connection string.</summary>
     public const string ServiceKey = "ServiceKey";
 
@@ -32,24 +28,20 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
     /// </summary>
     private const string Leases = "Leases";
 
-    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
-    {
-        builder.UseGossipClustering(options => Bind(options, configurationSection, builder.Configuration));
-        if (TextValue.TryParseBoolean(TextValue.Unquote(configurationSection[Leases] ?? ""), out var useLeases) && useLeases)
-        {
-            builder.UseGossipLeases();
-        }
-    }
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.UseGossipClustering();
 
-    public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseGossipClustering(options => Bind(options, configurationSection, builder.Configuration));
+    public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection) => builder.UseGossipClustering();
 
-    private static void Bind(OptionsBuilder<GossipClusteringOptions> options, IConfigurationSection section, IConfiguration configuration) =>
-        options.Configure<IServiceProvider>((target, services) => GossipConfiguration.Bind(target, section, services.GetService<ILoggerFactory>, reader =>
+    /// <summary>Whether the section enables the lease provider.</summary>
+    public static bool UsesLeases(IConfiguration configuration) =>
+        TextValue.TryParseBoolean(TextValue.Unquote(ProviderSection.Clustering.Find(configuration)?[Leases] ?? ""), out var useLeases) && useLeases;
+
+    public static void Bind(GossipClusteringOptions target, IConfigurationSection section, IConfiguration configuration, IServiceProvider services) =>
+        GossipConfiguration.Bind(target, section, services.GetService<ILoggerFactory>, reader =>
         {
-            reader.MarkKnown(ProviderType);
+            reader.MarkKnown(ProviderSection.ProviderType);
             GossipConfiguration.WarnOfUnknownListenerKeys(reader);
-            reader.Flag(Leases, static _ => { }); // only marks the key as known; Configure reads it
+            reader.Flag(Leases, static _ => { }); // only marks the key as known; UsesLeases reads it
             reader.Duration(nameof(target.InitializationTimeout), value => target.InitializationTimeout = value);
             reader.Flag(nameof(target.ReportDeaths), value => target.ReportDeaths = value);
             reader.Duration(nameof(target.ReportDeathsAfter), value => target.ReportDeathsAfter = value);
@@ -58,7 +50,7 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
             {
                 target.Seeds.Add(seed);
             }
-        }));
+        });
 
     /// <summary>
     /// Gets the connection string, which is either given directly or referenced by name. A name that refers to no connection string is an error,

@@ -23,7 +23,7 @@ public static class GossipSiloBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        services.AddGossipClustering();
+        services.AddGossipClustering(builder.Configuration);
         if (services.Any(static service => service.ServiceType == typeof(SiloNode)))
         {
             return builder;
@@ -47,10 +47,14 @@ public static class GossipSiloBuilderExtensions
             0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(
                 new ConfigureOptions<ClusterMembershipOptions>(ShortenHeartbeatInterval))); // first, so that the user's own value wins
 
-        // Inserted first, so that it runs before Orleans picks one of the machine's addresses, and before the user's own PostConfigure.
+        // Both are inserted first, so that they run before Orleans picks one of the machine's addresses, and before the user's own PostConfigure.
         services.Insert(0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>, LoopbackEndpoints>());
+        services.AddSingleton<KubernetesPod>();
+        services.Insert(
+            0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>>(static provider => provider.GetRequiredService<KubernetesPod>()));
+        services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>>(static provider => provider.GetRequiredService<KubernetesPod>());
         services.AddPlacementFilter<RequireTagStrategy, RequireTagDirector>(ServiceLifetime.Transient); // each grain class has its own tags
-        return builder;
+        return GossipProviderBuilder.UsesLeases(builder.Configuration) ? builder.UseGossipLeases() : builder;
     }
 
     /// <inheritdoc cref="UseGossipClustering(ISiloBuilder)"/>

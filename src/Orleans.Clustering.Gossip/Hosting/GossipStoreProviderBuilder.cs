@@ -16,39 +16,41 @@ internal sealed class GossipGrainStorageProviderBuilder : IProviderBuilder<ISilo
 {
     private const string SerializerKey = "SerializerKey"; // as in Orleans' own providers
 
-    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.AddGossipGrainStorage(name!).Services.AddOptions<GossipGrainStorageOptions>(name).Configure<IServiceProvider>((options, services) =>
-            GossipConfiguration.Bind(options.GetType(), configurationSection, services.GetService<ILoggerFactory>, reader =>
-            {
-                reader.MarkKnown(GossipProviderBuilder.ProviderType);
-                reader.MarkKnown(GossipProviderBuilder.ServiceKey);
-                if (reader.MarkKnown(SerializerKey) is not { } key)
-                {
-                    return;
-                }
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.AddGossipGrainStorage(name!);
 
-                if (services.GetKeyedService<IGrainStorageSerializer>(key) is { } serializer)
-                {
-                    options.GrainStorageSerializer = serializer;
-                }
-                else
-                {
-                    reader.Failures.Add(
-                        $"{configurationSection.Path}:{SerializerKey} is '{key}', but no serializer has that key. "
-                        + $"Register one with AddKeyedSingleton<{nameof(IGrainStorageSerializer)}, ...>(\"{key}\").");
-                }
-            }));
+    public static void Bind(GossipGrainStorageOptions options, IConfigurationSection section, IConfiguration _, IServiceProvider services) =>
+        GossipConfiguration.Bind(options.GetType(), section, services.GetService<ILoggerFactory>, reader =>
+        {
+            reader.MarkKnown(ProviderSection.ProviderType);
+            reader.MarkKnown(GossipProviderBuilder.ServiceKey);
+            if (reader.MarkKnown(SerializerKey) is not { } key)
+            {
+                return;
+            }
+
+            if (services.GetKeyedService<IGrainStorageSerializer>(key) is { } serializer)
+            {
+                options.GrainStorageSerializer = serializer;
+            }
+            else
+            {
+                reader.Failures.Add(
+                    $"{section.Path}:{SerializerKey} is '{key}', but no serializer has that key. "
+                    + $"Register one with AddKeyedSingleton<{nameof(IGrainStorageSerializer)}, ...>(\"{key}\").");
+            }
+        });
 }
 
 /// <summary>Adds reminders for the section <c>Orleans:Reminders</c> with <c>ProviderType = Gossip</c>.</summary>
 internal sealed class GossipRemindersProviderBuilder : IProviderBuilder<ISiloBuilder>
 {
-    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseGossipReminders().Services.AddOptions<GossipReminderOptions>().Configure<IServiceProvider>((options, services) =>
-            GossipConfiguration.Bind(options.GetType(), configurationSection, services.GetService<ILoggerFactory>, reader =>
-            {
-                reader.MarkKnown(GossipProviderBuilder.ProviderType);
-                reader.MarkKnown(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
-                reader.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
-            }));
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.UseGossipReminders();
+
+    public static void Bind(GossipReminderOptions options, IConfigurationSection section, IConfiguration _, IServiceProvider services) =>
+        GossipConfiguration.Bind(options.GetType(), section, services.GetService<ILoggerFactory>, reader =>
+        {
+            reader.MarkKnown(ProviderSection.ProviderType);
+            reader.MarkKnown(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
+            reader.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
+        });
 }

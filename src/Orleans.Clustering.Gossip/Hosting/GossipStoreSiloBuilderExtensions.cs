@@ -29,6 +29,7 @@ public static class GossipStoreSiloBuilderExtensions
         services.TryAddSingleton<SiloStore>();
         services.AddSingleton<IReminderTable, GossipReminderTable>(); // the last registration wins, as with Orleans' own providers
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ReminderOptionsValidator>());
+        ProviderSection.Reminders.Use<GossipReminderOptions>(services, builder.Configuration, Options.DefaultName, GossipRemindersProviderBuilder.Bind);
         services.Configure(configure ?? (static _ => { }));
         return builder;
     }
@@ -49,6 +50,8 @@ public static class GossipStoreSiloBuilderExtensions
         builder.Services.TryAddSingleton<SiloStore>();
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, GrainStorageDurabilityCheck>());
         builder.Services.AddGrainStorage(name, static (services, storage) => ActivatorUtilities.CreateInstance<GossipGrainStorage>(services, storage));
+        ProviderSection.GrainStorage(name).Use<GossipGrainStorageOptions>(
+            builder.Services, builder.Configuration, name, GossipGrainStorageProviderBuilder.Bind);
         builder.Services.AddOptions<GossipGrainStorageOptions>(name).ValidateOnStart();
         builder.Services.TryAddEnumerable(ServiceDescriptor.Transient<
             IPostConfigureOptions<GossipGrainStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<GossipGrainStorageOptions>>());

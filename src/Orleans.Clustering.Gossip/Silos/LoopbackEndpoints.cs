@@ -10,7 +10,7 @@ namespace Orleans.Clustering.Gossip;
 /// Chooses the endpoints of a silo for development, if gossip is bound to loopback and no endpoint is configured. The silo then listens on loopback, at
 /// Orleans' default ports or the next free ones, so that several silos can run on one machine.
 /// </summary>
-internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOptions>> configuration, IServiceProvider services)
+internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOptions>> configuration, KubernetesPod pod, IServiceProvider services)
     : IPostConfigureOptions<EndpointOptions>, IDisposable
 {
     private static readonly EndpointOptions Defaults = new();
@@ -22,7 +22,7 @@ internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOp
     {
         // The gossip options are resolved here instead of being injected, because they may themselves depend on EndpointOptions. For
         // example, a program may derive all its ports from the silo port.
-        if (_isResolvingOptions || IsConfigured())
+        if (pod.IsHost || _isResolvingOptions || IsConfigured())
         {
             return;
         }
@@ -43,19 +43,9 @@ internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOp
         _ports?.Gateway.Dispose();
     }
 
-    /// <summary>Gets the gossip port if the node is bound to loopback; otherwise null.</summary>
-    private static int? PortOnLoopback(GossipClusteringOptions options)
+    /// <summary>Gets the port of an address on loopback; otherwise null.</summary>
+    public static int? PortOnLoopback(string bind)
     {
-        if (options.WebOnly || options.AdvertiseAddress is not null)
-        {
-            return null;
-        }
-
-        if (options.BindAddress is not { } bind)
-        {
-            return GossipAddress.DefaultPort;
-        }
-
         // GossipAddress rejects port 0 (any free port), because other nodes cannot connect to it. To check the host anyway, port 0 is replaced with 1 before
         // parsing.
         var isAnyPort = bind.EndsWith(":0", StringComparison.Ordinal) && !bind.EndsWith("::0", StringComparison.Ordinal);
@@ -64,6 +54,12 @@ internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOp
             ? isAnyPort ? 0 : address.Port
             : null;
     }
+
+    /// <summary>Gets the gossip port if the node is bound to loopback; otherwise null.</summary>
+    private static int? PortOnLoopback(GossipClusteringOptions options) =>
+        options.WebOnly || options.AdvertiseAddress is not null ? null
+        : options.BindAddress is { } bind ? PortOnLoopback(bind)
+        : GossipAddress.DefaultPort;
 
     /// <summary>Whether any configuration sets an endpoint, even to Orleans' default.</summary>
     private bool IsConfigured()

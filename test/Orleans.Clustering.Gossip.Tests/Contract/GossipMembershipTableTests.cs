@@ -1,9 +1,17 @@
+using Orleans.Messaging;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
 public sealed class GossipMembershipTableTests
 {
+    /// <summary>The provider is compiled against the oldest Orleans. A default implementation of the newest one would not pass the cancellation token on.</summary>
+    [Theory]
+    [InlineData(typeof(GossipMembershipTable), typeof(IMembershipTable))]
+    [InlineData(typeof(GossipGatewayListProvider), typeof(IGatewayListProvider))]
+    public void Provider_implements_every_member_of_the_newest_interface(Type provider, Type contract) =>
+        Assert.All(provider.GetInterfaceMap(contract).TargetMethods, method => Assert.Equal(provider, method.DeclaringType));
+
     /// <summary>Over several deaths each write counts once.</summary>
     [Fact]
     public async Task Writes_continue_while_coordinators_are_killed()

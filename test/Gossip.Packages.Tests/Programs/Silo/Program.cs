@@ -1,13 +1,19 @@
-// A silo, and a client that finds it by gossip and calls a grain. The arguments are three free ports.
+// A silo that keeps grain state and reminders, and a client that finds it by gossip and calls a grain. The arguments are three free ports.
+using System.Diagnostics;
 using System.Net;
+using System.Text.RegularExpressions;
+using Gossip;
 
 var ports = args.Select(int.Parse).ToArray();
 var gossipAddress = $"127.0.0.1:{ports[2]}";
+Environment.SetEnvironmentVariable("Orleans__Clustering__EncryptionKeys__0", GossipKeys.Generate());
 
 var siloBuilder = Host.CreateApplicationBuilder();
 siloBuilder.UseOrleans(silo => silo
     .ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1])
-    .UseGossipClustering(options => options.BindAddress = gossipAddress));
+    .UseGossipClustering(options => (options.BindAddress, options.Table!.DataDirectory) = (gossipAddress, Path.GetFullPath("data")))
+    .UseGossipReminders()
+    .AddGossipGrainStorage("Default"));
 using var silo = siloBuilder.Build();
 await silo.StartAsync();
 
@@ -21,7 +27,9 @@ using var client = clientBuilder.Build();
 await client.StartAsync();
 
 var greeter = client.Services.GetRequiredService<IGrainFactory>().GetGrain<IGreeter>("first");
-Console.WriteLine($"The grain says: {await greeter.GreetAsync("client")}");
+var version = Regex.Match(FileVersionInfo.GetVersionInfo(typeof(Silo).Assembly.Location).ProductVersion!, @"^\d+\.\d+\.\d+").Value;
+Console.WriteLine($"Orleans {version} says: {await greeter.GreetAsync("client")}");
+await Greeter.Reminded.Task;
 await client.StopAsync();
 await silo.StopAsync();
 
@@ -30,7 +38,24 @@ public interface IGreeter : IGrainWithStringKey
     Task<string> GreetAsync(string name);
 }
 
-public sealed class Greeter : Grain, IGreeter
+[GenerateSerializer]
+public sealed class Visits
 {
-    public Task<string> GreetAsync(string name) => Task.FromResult($"hello, {name}");
+    [Id(0)]
+    public int Count { get; set; }
+}
+
+public sealed class Greeter : Grain<Visits>, IGreeter, IRemindable
+{
+    public static TaskCompletionSource Reminded { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public async Task<string> GreetAsync(string name)
+    {
+        State.Count++;
+        await WriteStateAsync();
+        await this.RegisterOrUpdateReminder($"visit {State.Count}", TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
+        return $"hello, {name}; visits: {State.Count}, reminders: {(await this.GetReminders()).Count}";
+    }
+
+    public Task ReceiveReminder(string reminderName, TickStatus status) => Task.FromResult(Reminded.TrySetResult());
 }
