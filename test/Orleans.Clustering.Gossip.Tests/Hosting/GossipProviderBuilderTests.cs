@@ -71,7 +71,7 @@ public sealed class GossipProviderBuilderTests
 
         Assert.Equal(url, host.Services.GetRequiredService<IOptions<GossipWebListenerOptions>>().Value.Url);
         _ = host.Services.GetRequiredService<IOptions<GossipOptions>>().Value;
-        Assert.Contains($"write {section}:Listener:Url,", Assert.Single(warnings.Lines), StringComparison.Ordinal);
+        Assert.Contains($"Did you mean {section}:Listener:Url?", Assert.Single(warnings.Lines), StringComparison.Ordinal);
     }
 
     private static GossipClusteringOptions Read(params (string Key, string Value)[] settings)
