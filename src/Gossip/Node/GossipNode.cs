@@ -83,6 +83,9 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
     public NodeId Id => Instance.Id;
 
     /// <inheritdoc/>
+    public string ClusterName => _options.ClusterName;
+
+    /// <inheritdoc/>
     public ClusterView View => _context.View;
 
     /// <summary>

@@ -7,6 +7,9 @@ public interface IGossipMembers
     /// <exception cref="GossipStateException">The node was not started.</exception>
     NodeId Id { get; }
 
+    /// <summary>Gets the name of the cluster; see <see cref="GossipOptions.ClusterName"/>.</summary>
+    string ClusterName { get; }
+
     /// <summary>Gets a snapshot of all members as this node currently knows them. It is empty until the node starts.</summary>
     ClusterView View { get; }
 

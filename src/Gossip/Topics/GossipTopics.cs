@@ -185,6 +185,19 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         return await _requests.RunAsync(new(Target.All, topic, type, payload, options ?? RequestOptions.Default), cancellationToken).ConfigureAwait(false);
     }
 
+    /// <inheritdoc/>
+    public IReadOnlyList<SubscriptionInfo> GetSubscriptions(NodeId member, int limit = int.MaxValue)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(limit);
+        var interests = _host.View.Find(member) switch
+        {
+            { IsLocal: true } => _local.List(limit),
+            { IsPresent: true } other => _tracker.List(other.Instance, limit),
+            _ => [],
+        };
+        return Array.ConvertAll(interests, TopicRequests.Describe);
+    }
+
     void INodeService.OnViewChanged(ClusterView view) => _viewFollower.OnViewChanged();
 
     /// <summary>Reads a publication or request. <paramref name="type"/> is the number that it must have, or null if the type is not registered.</summary>

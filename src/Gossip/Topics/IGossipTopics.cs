@@ -155,6 +155,14 @@ public interface IGossipTopics
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     Task<MessagePayload> RequestAsync(
         string topic, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Gets the distinct subscriptions of a member or of this node, as this node knows them, without contacting other nodes.</summary>
+    /// <remarks>The subscriptions of a member include those that it holds for its clients.</remarks>
+    /// <param name="member">The member.</param>
+    /// <param name="limit">The most subscriptions to return. Default: all.</param>
+    /// <returns>The subscriptions, in no particular order. Empty for a member that is unknown, dead or has left.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="limit"/> is negative.</exception>
+    IReadOnlyList<SubscriptionInfo> GetSubscriptions(NodeId member, int limit = int.MaxValue);
 }
 
 /// <summary>Shorter forms of the methods of <see cref="IGossipTopics"/>. They call the interface, so they also work on a mock.</summary>

@@ -50,6 +50,14 @@ internal sealed class LocalSubscriptions
         }
     }
 
+    public Interest[] List(int limit)
+    {
+        lock (_gate)
+        {
+            return [.. _interests.All.Take(limit)];
+        }
+    }
+
     /// <inheritdoc cref="InterestSet.NextPage"/>
     public InterestPage NextPage(InterestRecipient recipient, ILogger logger)
     {

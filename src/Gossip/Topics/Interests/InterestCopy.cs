@@ -13,6 +13,8 @@ internal abstract class InterestCopy
 
     public int Count => _listedIn.Count;
 
+    public IEnumerable<Interest> All => _listedIn.Keys;
+
     /// <summary>Applies what is new in a page. Returns false if the page holds changes that this copy cannot continue with.</summary>
     public bool Apply(InterestPage page)
     {

@@ -33,6 +33,8 @@ internal sealed class InterestSet
 
     public int Count => _counts.Count;
 
+    public IEnumerable<Interest> All => _counts.Keys;
+
     /// <summary>Whether a node that reads no pages was given wider patterns in place of the subscriptions.</summary>
     public bool IsCovered => _cover is not null;
 

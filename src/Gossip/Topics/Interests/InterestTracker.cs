@@ -59,6 +59,14 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         }
     }
 
+    public Interest[] List(NodeInstance member, int limit)
+    {
+        lock (_gate)
+        {
+            return [.. _known.InterestsOf(member).Take(limit)];
+        }
+    }
+
     public void Match(string topic, List<Subscriber> found)
     {
         lock (_gate)

@@ -17,6 +17,8 @@ internal sealed class KnownInterests
     /// <summary>How much of a node's subscriptions is known.</summary>
     public InterestPosition PositionOf(NodeInstance instance) => _known.GetValueOrDefault(instance)?.Position ?? default;
 
+    public IEnumerable<Interest> InterestsOf(NodeInstance instance) => _known.GetValueOrDefault(instance)?.All ?? [];
+
     /// <summary>Applies what is new in a page of a node's subscriptions, unless earlier pages are missing.</summary>
     public void Apply(NodeInstance instance, InterestPage page)
     {

@@ -19,6 +19,11 @@ internal static class TopicRequests
     /// <summary>Gets the announced form of a topic or pattern that is known to be valid. The result may be too long.</summary>
     public static string Announced(string text) => Prefix + text;
 
+    /// <summary>Gets a subscription as its user made it, from its announced form.</summary>
+    public static SubscriptionInfo Describe(Interest interest) => interest.Group == Group && interest.Pattern.StartsWith(Prefix, StringComparison.Ordinal)
+        ? new(interest.Pattern[Prefix.Length..], QueueGroup: null, HandlesRequests: true)
+        : new(interest.Pattern, interest.Group, HandlesRequests: false);
+
     /// <summary>Gets the announced form of a topic or pattern.</summary>
     /// <exception cref="TopicException">The text is not valid, or leaves no room for the reserved level.</exception>
     public static string Checked(string text, bool isPattern)

@@ -41,6 +41,26 @@ public class GossipTopicsTests
     }
 
     [Fact]
+    public async Task Subscriptions_of_a_member_are_listed_on_every_node()
+    {
+        await using var cluster = await LocalCluster.StartAsync(2);
+        var (a, b) = (cluster[0], cluster[1]);
+        var ended = await b.Topics.SubscribeAsync("news", (_, _) => default, Token);
+        await b.Topics.SubscribeAsync("orders.*", (_, _) => default, new() { QueueGroup = "billing" }, Token);
+        await b.Topics.HandleRequestAsync("prices.>", (context, _) => new(context.Payload), Token);
+        await ended.DisposeAsync();
+
+        foreach (var topics in new[] { a.Topics, b.Topics })
+        {
+            Assert.Equal([new("orders.*", "billing", false), new SubscriptionInfo("prices.>", null, true)], topics.GetSubscriptions(b.Id).OrderBy(found => found.HandlesRequests));
+            Assert.Single(topics.GetSubscriptions(b.Id, limit: 1));
+            Assert.Empty(topics.GetSubscriptions(a.Id));
+            Assert.Empty(topics.GetSubscriptions(default));
+            Assert.Throws<ArgumentOutOfRangeException>(() => topics.GetSubscriptions(b.Id, limit: -1));
+        }
+    }
+
+    [Fact]
     public async Task Publication_that_times_out_before_it_is_sent_reports_its_subscribers()
     {
         await using var cluster = await LocalCluster.StartAsync(2);
