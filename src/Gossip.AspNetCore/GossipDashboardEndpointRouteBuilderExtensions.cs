@@ -2,6 +2,8 @@ using Gossip;
 using Gossip.AspNetCore;
 using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -9,12 +11,12 @@ namespace Microsoft.AspNetCore.Builder;
 public static class GossipDashboardEndpointRouteBuilderExtensions
 {
     /// <summary>
-    /// Maps a live page that shows the cluster: members and their states, probes, why members were declared dead, the table's voters, locks and
-    /// message rates. The page uses the application's <see cref="GossipNode"/>, which must be registered with <c>AddGossip</c>.
+    /// Maps a live page that shows the cluster: members with their states, tags and metadata, recent events, silos, topics, locks, voters, and how full
+    /// the store is. The page uses the application's <see cref="GossipNode"/>, which must be registered with <c>AddGossip</c>.
     /// </summary>
     /// <remarks>
     /// By default, only browsers on the same machine may open the page. To admit others, add authorization to the returned builder, for example with
-    /// <c>RequireAuthorization()</c>, or admit everyone with <c>AllowAnonymous()</c>.
+    /// <c>RequireAuthorization()</c>, or admit everyone with <c>AllowAnonymous()</c>. Every viewer sees the metadata of all members and the node's warnings.
     /// </remarks>
     /// <param name="endpoints">The endpoints of the application.</param>
     /// <param name="pattern">The path, for example <c>/cluster</c>.</param>
@@ -27,7 +29,9 @@ public static class GossipDashboardEndpointRouteBuilderExtensions
         ArgumentNullException.ThrowIfNull(pattern);
         var options = new GossipDashboardOptions();
         configure?.Invoke(options);
-        var dashboard = new DashboardRequests(endpoints.ServiceProvider, options);
+        var (services, events) = (endpoints.ServiceProvider, new RecentEvents());
+        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => events.Follow(services.GetRequiredService<GossipNode>()));
+        var dashboard = new DashboardRequests(services, new DashboardReader(options, events));
         var group = endpoints.MapGroup(pattern);
         group.MapGet("", DashboardRequests.ServePageAsync);
         group.MapGet("/events", dashboard.StreamAsync).WithMetadata(new DisableRequestTimeoutAttribute());

@@ -137,6 +137,39 @@ public sealed class DashboardTests
         }
     }
 
+    [Fact]
+    public async Task State_keeps_its_released_fields_and_limits_metadata_and_topics()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a");
+        var node = cluster["a"];
+        await node.UpdateAsync(static update => update.Set("a", new string('x', DashboardJson.MaxValueLength - 1) + "😀"), Cancel);
+        for (var number = 0; number <= DashboardTopic.MaxListed; number++)
+        {
+            await cluster.RunAsync(node.Topics.SubscribeAsync($"t.{number}", static (_, _) => default, Cancel), Cancel);
+            await node.UpdateAsync(update => update.Set($"k{number % 40}", 1L), Cancel);
+        }
+
+        await using var held = await cluster.RunAsync(node.Locks.AcquireAsync("import", cancellationToken: Cancel), Cancel);
+        await using var application = await StartAsync(node);
+        using var client = new HttpClient();
+        using var events = new StreamReader(await client.GetStreamAsync(application.Urls.First() + "/cluster/events", Cancel));
+        JsonElement state = default;
+        await Awaiting.UntilAsync(async () => await events.ReadLineAsync(Cancel) is { Length: > 0 } line
+            && (state = JsonElement.Parse(line["data: ".Length..])).GetProperty("areLocksKnown").GetBoolean());
+
+        var (member, table) = (state.GetProperty("members")[0], state.GetProperty("table"));
+        AssertFields(state, "time state allowsChanges members table locks");
+        AssertFields(member, "id name address state isLocal version tags why activity");
+        AssertFields(table, "hasQuorum version diagnosis voters store");
+        AssertFields(table.GetProperty("voters")[0], "id name address state isDurable");
+        AssertFields(state.GetProperty("locks")[0], "name id holder address token isShared");
+        Assert.Equal((DashboardMember.MaxMetadata, 41), (member.GetProperty("metadata").GetArrayLength(), member.GetProperty("metadataCount").GetInt32()));
+        Assert.Equal(new string('x', DashboardJson.MaxValueLength - 1) + "…", member.GetProperty("metadata")[0].GetProperty("value").GetString());
+        Assert.Equal((DashboardTopic.MaxListed, true), (state.GetProperty("topics").GetArrayLength(), state.GetProperty("hasMoreTopics").GetBoolean()));
+
+        static void AssertFields(JsonElement element, string names) => Assert.Empty(names.Split(' ').Except(element.EnumerateObject().Select(static field => field.Name)));
+    }
+
     /// <summary>Starts a web application on loopback whose dashboard shows what a node sees.</summary>
     internal static async Task<WebApplication> StartAsync(GossipNode node, Action<GossipDashboardOptions>? configure = null, Action<IEndpointConventionBuilder>? endpoint = null, Action<IServiceCollection>? services = null)
     {

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.AspNetCore;
 
 /// <summary>Handles the dashboard's HTTP requests.</summary>
-internal sealed class DashboardRequests(IServiceProvider services, GossipDashboardOptions options)
+internal sealed class DashboardRequests(IServiceProvider services, DashboardReader reader)
 {
     /// <summary>
     /// A custom header that protects against cross-site request forgery. Every request that changes the cluster must carry it. Browsers do not let other
@@ -18,7 +18,7 @@ internal sealed class DashboardRequests(IServiceProvider services, GossipDashboa
     private const string ForbiddenMessage =
         "This page is open to browsers on the same machine only. To open it to others, call RequireAuthorization() on the result of MapGossipDashboard.";
 
-    private readonly DashboardFeed _feed = new(services.GetRequiredService<GossipNode>, options);
+    private readonly DashboardFeed _feed = new(services.GetRequiredService<GossipNode>, reader);
 
     public static async Task ServePageAsync(HttpContext context)
     {

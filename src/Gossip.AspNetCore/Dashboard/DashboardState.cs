@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json.Serialization;
+using Gossip.Tool;
 
 namespace Gossip.AspNetCore;
 
@@ -8,11 +9,36 @@ namespace Gossip.AspNetCore;
 /// <param name="Time">The time in milliseconds since 1970.</param>
 /// <param name="State">The state of the node that serves the page.</param>
 /// <param name="AllowsChanges">Whether viewers may permanently remove dead members.</param>
-/// <param name="Members">The members.</param>
-/// <param name="Table">The status of the cluster's table, or null if the node has no table.</param>
-/// <param name="Locks">The locks and leaderships that are held.</param>
-internal sealed record DashboardState(
-    long Time, string State, bool AllowsChanges, ImmutableArray<DashboardMember> Members, DashboardTable? Table, ImmutableArray<DashboardLock> Locks);
+/// <param name="Cluster">The name of the cluster.</param>
+/// <param name="Events">The recent events, the latest first.</param>
+internal sealed record DashboardState(long Time, string State, bool AllowsChanges, string Cluster, ImmutableArray<DashboardEvent> Events)
+{
+    public ImmutableArray<DashboardMember> Members { get; init; } = [];
+
+    /// <summary>The status of the table and of the lock store, or null if the node has no table.</summary>
+    public DashboardTable? Table { get; init; }
+
+    /// <summary>The locks and leaderships that are held. Empty unless <see cref="AreLocksKnown"/>.</summary>
+    public ImmutableArray<DashboardLock> Locks { get; init; } = [];
+
+    public bool AreLocksKnown { get; init; }
+
+    public ImmutableArray<DashboardSilo> Silos { get; init; } = [];
+
+    /// <summary>Whether the table could be read. If not, <see cref="Silos"/> are those of the last read.</summary>
+    public bool AreSilosCurrent { get; init; }
+
+    public ImmutableArray<DashboardTopic> Topics { get; init; } = [];
+
+    public bool HasMoreTopics { get; init; }
+}
+
+/// <summary>A change of a member, or a warning of the node.</summary>
+/// <param name="Time">The time in milliseconds since 1970.</param>
+/// <param name="Kind">The member's new state, or <c>Started</c>, <c>Removed</c> or <c>Warning</c>.</param>
+/// <param name="Member">The name of the member. Null for a warning.</param>
+/// <param name="Text">What happened.</param>
+internal sealed record DashboardEvent(long Time, string Kind, string? Member, string Text);
 
 /// <summary>A member, with the activity that it reported.</summary>
 internal sealed record DashboardMember(
@@ -26,8 +52,13 @@ internal sealed record DashboardMember(
     IEnumerable<string> Why,
     NodeActivity? Activity,
     double? RoundTrip,
-    string? Probed)
+    string? Probed,
+    ImmutableArray<KeyValuePair<string, string>> Metadata,
+    int MetadataCount)
 {
+    /// <summary>The most keys of one member. Every update repeats the metadata of all members.</summary>
+    public const int MaxMetadata = 32;
+
     public static DashboardMember Of(ClusterMember member, NodeActivity? activity, string[] reasons) => new(
         DashboardJson.FormatId(member.Id),
         member.Id.DisplayName,
@@ -39,26 +70,56 @@ internal sealed record DashboardMember(
         reasons,
         activity is null ? null : activity with { Probed = null, RoundTrip = null },
         activity?.RoundTrip?.TotalMilliseconds,
-        activity?.Probed is { } probed ? DashboardJson.FormatId(probed) : null);
+        activity?.Probed is { } probed ? DashboardJson.FormatId(probed) : null,
+        [.. member.Metadata.OrderBy(static entry => entry.Key, StringComparer.Ordinal).Take(MaxMetadata)
+            .Select(static entry => KeyValuePair.Create(entry.Key, DashboardJson.Shorten(entry.Value.ToString(), DashboardJson.MaxValueLength)))],
+        member.Metadata.Count);
 }
 
-internal sealed record DashboardTable(bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<DashboardVoter> Voters, StoreUsage? Store)
+/// <summary>The status of a register: the table, or the lock store in the table's <see cref="Coordination"/>.</summary>
+internal sealed record DashboardTable(
+    bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<DashboardVoter> Voters, StoreUsage? Store, bool IsFounded, DashboardTable? Coordination)
 {
     public static DashboardTable Of(TableStatus status) => new(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
         [.. status.Voters.Select(voter =>
             new DashboardVoter(
                 DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))],
-        status.StoreUsage);
+        status.StoreUsage,
+        status.IsFounded,
+        status.Coordination is { } locks ? Of(locks with { StoreUsage = null }) : null);
 }
 
 internal sealed record DashboardVoter(string Id, string Name, string? Address, string State, bool? IsDurable);
 
-internal sealed record DashboardLock(string Name, string Id, string Holder, string Address, long Token, bool IsShared);
+internal sealed record DashboardLock(string Name, string Id, string Holder, string Address, long Token, bool IsShared)
+{
+    public static DashboardLock Of(LockHolder held) =>
+        new(held.Name, DashboardJson.FormatId(held.Node.Id), held.Node.Id.DisplayName, held.Address, held.Token, held.IsShared);
+}
+
+/// <summary>An Orleans silo. Its address has no generation, and a silo whose row is unreadable has an empty name.</summary>
+internal sealed record DashboardSilo(string Name, string Status, string Address)
+{
+    public static ImmutableArray<DashboardSilo> List(TableSnapshot table) =>
+    [
+        .. table.Rows.Select(static row => SiloEntry.Read(row.Key, row.Value.Span)).OfType<SiloEntry>().Select(static silo =>
+            new DashboardSilo(DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength), silo.Status, silo.Address.Split('@')[0])),
+    ];
+}
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(DashboardState))]
 internal sealed partial class DashboardJson : JsonSerializerContext
 {
+    /// <summary>The most characters of a value of metadata or a silo's name: about two lines of the page.</summary>
+    public const int MaxValueLength = 120;
+
+    /// <summary>The most characters of a warning, which ends with its remedy.</summary>
+    public const int MaxMessageLength = 1000;
+
     public static string FormatId(NodeId id) => id.ToString(null, CultureInfo.InvariantCulture);
+
+    public static string Shorten(string text, int length) =>
+        text.Length <= length ? text : text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)] + "…";
 }

@@ -1,0 +1,60 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Gossip.Tool;
+
+/// <summary>An Orleans silo, as its row in the table describes it. The Orleans provider's <c>SiloRow</c> writes the format.</summary>
+/// <param name="Name">The silo's name. Null if the row is unreadable.</param>
+/// <param name="Status">A name of Orleans' <c>SiloStatus</c>, or <c>Unreadable</c> for a damaged row or a later format.</param>
+/// <param name="Address">The silo's address, as Orleans writes it: with its port and generation.</param>
+/// <param name="GatewayPort">The port for Orleans clients, or 0.</param>
+/// <param name="Host">The name of the silo's machine.</param>
+/// <param name="Started">The time at which the silo started.</param>
+internal sealed partial record SiloEntry(string? Name, string Status, string Address, int? GatewayPort, string? Host, DateTimeOffset? Started)
+{
+    private const byte Version = 1;
+
+    /// <summary>The start of the keys under which the library keeps its own rows in the format of a silo.</summary>
+    private const string PlaceholderAddress = "0.0.0.0:0@";
+
+    private static readonly string[] Statuses = ["None", "Created", "Joining", "Active", "ShuttingDown", "Stopping", "Dead"];
+
+    [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex AddressPattern { get; }
+
+    /// <summary>Reads a row. Returns null if it describes no silo. In every format, a silo's row repeats its key after the number of the format.</summary>
+    public static SiloEntry? Read(string key, ReadOnlySpan<byte> row)
+    {
+        if (row is not [var version, var length, .. var rest] || length > rest.Length || !Ascii.Equals(rest[..length], key) || !AddressPattern.IsMatch(key)
+            || key.StartsWith(PlaceholderAddress, StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var unreadable = new SiloEntry(null, "Unreadable", key, null, null, null);
+        try
+        {
+            using var reader = new BinaryReader(new MemoryStream(rest[length..].ToArray()), Encoding.UTF8);
+            return version == Version ? ReadFields(key, reader) : unreadable;
+        }
+        catch (Exception e) when (e is IOException or FormatException or ArgumentException)
+        {
+            return unreadable;
+        }
+    }
+
+    private static SiloEntry ReadFields(string key, BinaryReader reader)
+    {
+        var status = reader.ReadByte();
+        for (var suspicions = reader.ReadInt32(); suspicions > 0; suspicions--)
+        {
+            _ = (reader.ReadString(), reader.ReadInt64());
+        }
+
+        var (gatewayPort, host, name) = (reader.ReadInt32(), ReadText(), ReadText());
+        _ = (ReadText(), reader.ReadInt32(), reader.ReadInt32()); // the role and the zones
+        return new(name, Statuses.ElementAtOrDefault(status) ?? $"{status}", key, gatewayPort, host, new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero));
+
+        string? ReadText() => reader.ReadBoolean() ? reader.ReadString() : null;
+    }
+}
