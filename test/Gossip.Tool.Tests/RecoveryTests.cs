@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -45,13 +46,14 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public async Task Death_is_explained_and_the_table_recovered()
+    public async Task Death_is_explained_and_both_registers_are_recovered()
     {
         await using var cluster = new ToolCluster();
         await cluster.InitializeAsync();
         var before = await cluster.First.Table.ReadAllAsync(Token);
         Assert.True(await cluster.First.Table.InsertRowAsync("owner", "me"u8.ToArray(), before.Version, cancellationToken: Token));
         await cluster.Second.Table.ReadAllAsync(Token);
+        await StoreColorAsync(cluster);
         var lost = cluster.First;
         await cluster.KillFirstAsync();
         await cluster.Second.WaitForViewAsync(view => view.Find(lost.Id)!.State == MemberState.Dead, Token).InTime();
@@ -75,5 +77,42 @@ public sealed class RecoveryTests
         Assert.True(recovered.ExitCode == ExitCode.Success, recovered.ToString());
         var after = await cluster.Second.Table.ReadAllAsync(Token); // also without the node of the tool
         Assert.Equal("owner", Assert.Single(after.Rows).Key);
+        Assert.Equal("blue", await cluster.Second.Store.GetAsync<string>("color", Token));
+    }
+
+    [Fact]
+    public async Task Lock_store_that_is_down_alone_is_reported_and_recovered()
+    {
+        await using var cluster = new ToolCluster();
+        await cluster.InitializeAsync();
+        await StoreColorAsync(cluster);
+        await cluster.Second.Table.ReadAllAsync(Token);
+        await cluster.KillFirstAsync();
+        await Awaiting.UntilAsync(async () => !(await cluster.Second.GetTableStatusAsync(Token)).HasQuorum);
+        var table = await cluster.Second.TableRecovery.RecoverAsync(Token).InTime();
+        string[] place = ["--cluster", cluster.Name, "--seed", cluster.Second.View.Local.Address.ToString()];
+
+        var status = await new ToolRun(["table", "status", "--timeout", "2s", .. place]).EndAsync();
+        Assert.True(status.ExitCode == ExitCode.Unavailable, status.ToString());
+        Assert.StartsWith("There is no majority.", status.Output, StringComparison.Ordinal);
+        Assert.Contains("The lock store has no majority", status.Output, StringComparison.Ordinal);
+        Assert.Contains("`gossip table recover`", status.Output, StringComparison.Ordinal);
+
+        var recovered = await new ToolRun(["table", "recover", "--yes", "--json", "--timeout", "1m", .. place]).EndAsync();
+        Assert.True(recovered.ExitCode == ExitCode.Success, recovered.ToString());
+        Assert.Equal("coordination", Assert.Single(JsonElement.Parse(recovered.Output).EnumerateObject()).Name);
+        Assert.Equal(table.Successor, (await cluster.Second.GetTableStatusAsync(Token)).Incarnation);
+        Assert.Equal("blue", await cluster.Second.Store.GetAsync<string>("color", Token));
+
+        var survey = await new ToolRun(["table", "recover", "--timeout", "1m", .. place]).EndAsync();
+        Assert.Contains("lock store", survey.Output, StringComparison.Ordinal);
+    }
+
+    /// <summary>Writes to the store, and waits until the second node has its copy.</summary>
+    private static async Task StoreColorAsync(ToolCluster cluster)
+    {
+        var entry = await cluster.First.Store.SetAsync("color", "blue", Token);
+        await Awaiting.UntilAsync(async () => cluster.Second.Coordination.Host is { } host
+            && await host.Agreement.Pump.InvokeAsync((engine, _) => engine.Acceptor.Value?.State.Height >= entry!.Version, Token));
     }
 }

@@ -6,25 +6,55 @@ using System.Text.Unicode;
 namespace Gossip.Tool;
 
 /// <summary>
-/// Shows and recovers the cluster's replicated table. The members that store the table are its voters, and a majority of them must be reachable.
+/// Shows the cluster's two registers, the table and the lock store. The members that store a register are its voters, and a majority of them must be reachable.
 /// </summary>
 internal static class TableVerb
 {
+    /// <summary>The name of the table in results.</summary>
+    public const string Table = "table";
+
+    /// <summary>The name of the register of locks and the store in results.</summary>
+    public const string LockStore = "lock store";
+
     private const int MinIdDigits = 4;
 
-    private const int RetryMilliseconds = 200;
-
-    public static Command Create() => new Verb("table", "Show the cluster's table and its voters.")
+    public static Command Create() => new Verb("table", "Show and recover the cluster's table and lock store, and their voters.")
     {
-        Status(), Rows(), Remove(), Recover(),
+        Status(), Rows(), Remove(), RecoverVerb.Create(),
     };
+
+    public static Option<bool> LocksOption() => new("--locks") { Description = "Act only on the locks and the store, and not on the table" };
+
+    public static ToolException CoordinationNotUsedError() => new(ExitCode.Failed, "No node has used a lock or the store yet.");
+
+    /// <summary>Reads from the table and the lock store, because only a read proves a majority. Returns the errors of the reads.</summary>
+    public static async Task<(string? Table, string? LockStore)> ProbeAsync(Call call, GossipNode node, bool isLocksOnly)
+    {
+        var table = isLocksOnly ? Task.FromResult<string?>(null) : GetErrorAsync(node.Table.ReadAllAsync(call.Token));
+        var lockStore = GetErrorAsync(node.Locks.ListAsync(cancellationToken: call.Token));
+        await Task.WhenAll(table, lockStore);
+        return (await table, await lockStore);
+
+        static async Task<string?> GetErrorAsync(Task read)
+        {
+            try
+            {
+                await read;
+                return null;
+            }
+            catch (Exception e) when (e is TableUnavailableException or CoordinationUnavailableException)
+            {
+                return e.Message;
+            }
+        }
+    }
 
     private static Verb Status()
     {
         var locksOption = LocksOption();
         return new Verb(
             "status",
-            "Show which members vote on the table, whether a majority of them is available, and how full the store is.",
+            "Show which members vote on the table and on the locks and the store, whether both have a majority, and how full the store is.",
             RunAsync,
             "gossip table status",
             "gossip table status --locks --json")
@@ -35,37 +65,36 @@ internal static class TableVerb
         async Task<int> RunAsync(Call call)
         {
             var node = await call.JoinForTableAsync();
-            string? problem = null;
-            try
+            var errors = await ProbeAsync(call, node, call.Get(locksOption));
+            var error = errors.Table ?? errors.LockStore;
+            var status = await node.GetTableStatusAsync(call.Token);
+            List<(string Name, TableStatus Status)> registers = call.Get(locksOption) ? [] : [(Table, status)];
+            if (status.Coordination is { } lockStore)
             {
-                if (call.Get(locksOption))
-                {
-                    // A node discovers the voters of the locks and the store only when it first uses a lock or the store.
-                    await node.Locks.ListAsync(cancellationToken: call.Token);
-                }
-                else
-                {
-                    await node.Table.ReadAllAsync(call.Token);
-                }
-            }
-            catch (Exception e) when (e is TableUnavailableException or CoordinationUnavailableException)
-            {
-                problem = e.Message; // the status says which voters are missing
+                registers.Add((LockStore, lockStore));
             }
 
-            var status = (call.Get(locksOption) ? await node.GetCoordinationStatusAsync(call.Token) : await node.GetTableStatusAsync(call.Token))
-                ?? throw (problem is null ? CoordinationNotUsedError() : new ToolException(ExitCode.Unavailable, problem));
-            call.Output.Line(status, $"{(status.HasQuorum ? "A majority is available." : "There is no majority.")} {status.Diagnosis}".TrimEnd());
-            call.Output.TableIfText(
-                status.Voters,
-                new("VOTER", static voter => voter.Node.DisplayName),
-                new("ADDRESS", static voter => voter.Address?.ToString()),
-                new("STATE", static voter => voter.State.ToString()),
-                new("ON DISK", static voter => voter.IsDurable switch { true => "yes", false => "no", null => "" }));
+            var shown = registers is [var first, ..]
+                ? first.Status
+                : throw (error is null ? CoordinationNotUsedError() : new ToolException(ExitCode.Unavailable, error));
+            call.Output.Lines(
+                shown,
+                [
+                    !shown.IsAvailable ? "There is no majority."
+                        : error is null ? "A majority is available."
+                        : "A majority seems alive, but did not answer.",
+                    .. registers.Where(static register => register.Status.Diagnosis.Length > 0).Select(static register =>
+                        $"The {register.Name}{(register.Status.HasQuorum ? "" : " has no majority")}: {register.Status.Diagnosis}"),
+                ]);
+            call.Output.TableIfText<(string Register, TableVoter Voter)>(
+                [.. registers.SelectMany(static register => register.Status.Voters.Select(voter => (register.Name, voter)))],
+                new("VOTER", static seat => seat.Voter.Node.DisplayName),
+                new("ADDRESS", static seat => seat.Voter.Address?.ToString()),
+                new("STATE", static seat => seat.Voter.State.ToString()),
+                new("ON DISK", static seat => seat.Voter.IsDurable switch { true => "yes", false => "no", null => "" }),
+                new("VOTES ON", static seat => seat.Register));
             ShowUsage(call, status.StoreUsage);
-            return !status.HasQuorum ? ExitCode.Unavailable
-                : problem is null ? ExitCode.Success
-                : throw new ToolException(ExitCode.Unavailable, problem); // a majority looks alive, but the read failed
+            return !shown.IsAvailable ? ExitCode.Unavailable : error is null ? ExitCode.Success : throw new ToolException(ExitCode.Unavailable, error);
         }
     }
 
@@ -142,98 +171,6 @@ internal static class TableVerb
             return ExitCode.Success;
         }
     }
-
-    private static Verb Recover()
-    {
-        var locksOption = LocksOption();
-        var confirm = new Option<bool>("--yes") { Description = "Perform the recovery. Without this option, the surviving copies are only listed" };
-        return new Verb(
-            "recover",
-            "Restore the table from its latest surviving copy after a majority of its voters is permanently lost.",
-            RunAsync,
-            "gossip table recover",
-            "gossip table recover --yes")
-        {
-            locksOption, confirm,
-        };
-
-        async Task<int> RunAsync(Call call)
-        {
-            // Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a
-            // voter. Without --yes, the copies are only listed, which a client can do.
-            var node = call.Get(confirm)
-                ? await call.OwnNodes.StartMemberAsync(static options => options.Table!.Votes = true, static _ => { }, call.Token)
-                : await call.JoinForTableAsync();
-            if (call.Get(locksOption))
-            {
-                await EnsureCoordinationStartedAsync(call, node);
-            }
-
-            TableRecovery Recovery() => call.Get(locksOption) ? node.CoordinationRecovery : node.TableRecovery;
-            if (!call.Get(confirm))
-            {
-                call.Output.Table(
-                    await RetryAsync(call, async () => await Recovery().SurveyAsync(call.Token)),
-                    new("NODE", static copy => copy.Node.DisplayName),
-                    new("EPOCH", static copy => copy.Epoch.ToString(CultureInfo.InvariantCulture)),
-                    new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
-                    new("VERSION", static copy => copy.Version.ToString(CultureInfo.InvariantCulture)),
-                    new("DIGEST", static copy => copy.Digest));
-                call.Output.Hint(
-                    "The first copy is the latest. Make sure that the lost nodes are stopped and stay stopped. Then add --yes to recover from that copy.");
-                return ExitCode.Success;
-            }
-
-            var succession = await RetryAsync(call, () => Recovery().RecoverAsync(call.Token));
-            call.Output.Line(succession, $"{(call.Get(locksOption) ? "The locks and the store continue" : "The table continues")} as {succession.Successor}.");
-            return ExitCode.Success;
-        }
-    }
-
-    /// <summary>
-    /// Lists the locks once, so that the node discovers the voters of the locks and the store. The node cannot run a recovery or list the
-    /// surviving copies before that.
-    /// </summary>
-    private static async Task EnsureCoordinationStartedAsync(Call call, GossipNode node)
-    {
-        try
-        {
-            await node.Locks.ListAsync(cancellationToken: call.Token);
-        }
-        catch (CoordinationUnavailableException)
-        {
-            // Expected, because the majority that this call needs is lost.
-        }
-
-        if (await node.GetCoordinationStatusAsync(call.Token) is null)
-        {
-            throw CoordinationNotUsedError();
-        }
-    }
-
-    private static ToolException CoordinationNotUsedError() => new(ExitCode.Failed, "No node has used a lock or the store yet.");
-
-    /// <summary>
-    /// Retries a recovery, or a listing of the surviving copies, until the timeout. Both are refused while the tool's newly started node is still learning
-    /// which table exists and which voters are lost.
-    /// </summary>
-    private static async Task<T> RetryAsync<T>(Call call, Func<Task<T>> operation)
-    {
-        var start = TimeProvider.System.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                return await operation();
-            }
-            catch (TableRecoveryException) when (TimeProvider.System.GetElapsedTime(start) < call.Timeout)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(RetryMilliseconds), TimeProvider.System, call.Token);
-            }
-        }
-    }
-
-    private static Option<bool> LocksOption() => new("--locks") { Description = "Act on the locks and the store instead of the table" };
 
     /// <summary>Formats a value as text if it is valid UTF-8, otherwise as base64.</summary>
     private static string FormatValue(ReadOnlySpan<byte> value) => Utf8.IsValid(value) ? Encoding.UTF8.GetString(value) : Convert.ToBase64String(value);

@@ -23,9 +23,6 @@ internal sealed record AgreementSetup
     /// <summary>The name of the register in error messages.</summary>
     public string Name { get; init; } = "table";
 
-    /// <summary>The name of the <see cref="GossipNode"/> property that operators use to recover the register. Error messages refer to it.</summary>
-    public string RecoveryPropertyName { get; init; } = nameof(GossipNode.TableRecovery);
-
     /// <summary>
     /// Does time-based work on the state, such as expiring leases, while this node is the coordinator. Null if the state needs none, as with the table.
     /// </summary>

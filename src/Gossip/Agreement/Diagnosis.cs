@@ -8,6 +8,23 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     /// <summary>The cause and the remedy of the last failure of this node's store.</summary>
     public string StoreTrouble { get; set; } = "";
 
+    /// <summary>Says how an operator recovers a register. One command covers the table and the lock store.</summary>
+    public static string AdviseRecovery(string register) =>
+        $"recover the {register} with `gossip table recover`, or with {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on a node that votes";
+
+    public static string AdviseOnMissingMajority(string register) => $"Start the missing voters again. If they are lost for good, {AdviseRecovery(register)}.";
+
+    /// <summary>Gets the state of a voter on another node as gossip shows it, and a description of its problem, if any.</summary>
+    public static (TableVoterState State, string Trouble) DiagnosePeer(AcceptorId voter, AgreementPeer? peer) => peer switch
+    {
+        null => (TableVoterState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
+        { Notice: { } notice } when notice.Store != voter.Store => (TableVoterState.Lost, $"{peer} restarted with a different store"),
+        { Presence: PeerPresence.Left } => (peer.Notice is { IsDurable: false } ? TableVoterState.Lost : TableVoterState.Missing, $"{peer} has left"),
+        { Presence: PeerPresence.Dead } => (TableVoterState.Missing, $"{peer} is dead or cut off"),
+        { Notice.OffersVote: false } => (TableVoterState.Lost, $"{peer} does not vote; see its log"),
+        _ => (TableVoterState.Serving, ""),
+    };
+
     /// <summary>Describes what prevents this node's changes from being decided, and what to do.</summary>
     public string DescribeUnavailability(long now)
     {
@@ -42,12 +59,10 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
             + $"({string.Join(", ", configuration.Acceptors.Select(Describe))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
             + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount < configuration.Majority
-                ? $"{context.Setup.MissingVotersHint} Start the missing voters again. "
-                    + $"If they are lost for good, recover the {context.Setup.Name} on a node that votes "
-                    + $"({nameof(GossipNode)}.{context.Setup.RecoveryPropertyName})."
+                ? $"{context.Setup.MissingVotersHint} {AdviseOnMissingMajority(context.Setup.Name)}"
                 : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableVoterState.Missing)
                 ? " Start the missing voter again, or add a node that replaces it. "
-                    + $"To continue without it, remove it ({nameof(GossipNode)}.{nameof(GossipNode.RemoveVoterAsync)})."
+                    + $"To continue without it, remove it with `gossip table remove` or {nameof(GossipNode)}.{nameof(GossipNode.RemoveVoterAsync)}."
                 : "");
     }
 
@@ -86,18 +101,12 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
                 : (TableVoterState.Serving, "");
         }
 
-        return context.Peers.GetValueOrDefault(voter.Node) switch
-        {
-            null => (TableVoterState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
-            { Notice: { } notice } peer when notice.Store != voter.Store => (TableVoterState.Lost, $"{peer} restarted with a different store"),
-            { Presence: PeerPresence.Left } peer =>
-                (peer.Notice is { IsDurable: false } ? TableVoterState.Lost : TableVoterState.Missing, $"{peer} has left"),
-            { Presence: PeerPresence.Dead } peer => (TableVoterState.Missing, $"{peer} is dead or cut off"),
-            { Notice.OffersVote: false } peer => (TableVoterState.Lost, $"{peer} does not vote; see its log"),
-            { } peer when context.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout) =>
-                (TableVoterState.Silent, $"{peer} does not answer"),
-            _ => (TableVoterState.Serving, ""),
-        };
+        var peer = context.Peers.GetValueOrDefault(voter.Node);
+        var announced = DiagnosePeer(voter, peer);
+        return announced.State == TableVoterState.Serving && context.IsLeading
+            && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout)
+                ? (TableVoterState.Silent, $"{peer} does not answer")
+                : announced;
     }
 
     private string Describe(AcceptorId voter) => voter.Node == context.Setup.Self.Id

@@ -61,11 +61,22 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             data["tableVoters"] = data["tableAcceptors"] = table.Voters.Length; // monitors may read the released names
             data["tableVotersServing"] = data["tableAcceptorsServing"] = table.Voters.Length - table.MissingVoters;
             data["tableSeat"] = table.IsVoter;
+            if (table.Coordination is { } lockStore)
+            {
+                data["lockStoreVoters"] = lockStore.Voters.Length;
+                data["lockStoreVotersServing"] = lockStore.Voters.Length - lockStore.MissingVoters;
+            }
+
             var tableResult = await CheckQuorumAsync("The table", table).ConfigureAwait(false);
             var lockStoreResult = table.Coordination is { } locks ? await CheckQuorumAsync("The lock store", locks).ConfigureAwait(false) : null;
+            if (tableResult is { } first && lockStoreResult is { } second && !table.IsAvailable)
+            {
+                // The lower status is the worse one. A register with a majority is only degraded, which must not hide another FailureStatus.
+                var worst = table.HasQuorum || (!table.Coordination!.HasQuorum && second.Status < first.Status) ? second : first;
+                return new HealthCheckResult(worst.Status, $"{first.Description} {second.Description}", data: data);
+            }
 
-            // A missing voter of the table must not hide that the lock store has no majority.
-            if ((table is { HasQuorum: true, Coordination.HasQuorum: false } ? lockStoreResult : tableResult ?? lockStoreResult) is { } result)
+            if ((tableResult ?? lockStoreResult) is { } result)
             {
                 return result;
             }

@@ -28,6 +28,7 @@ public sealed partial class GossipNode
 
     /// <summary>
     /// Gets the operator functions that make <see cref="Locks"/> and <see cref="Store"/> usable again after a majority of their voters is lost.
+    /// <see cref="RecoverAsync"/> recovers them together with the table.
     /// </summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table, or does not take part in the lock store.</exception>
@@ -36,7 +37,7 @@ public sealed partial class GossipNode
         get
         {
             var coordination = Coordination;
-            return coordination.TakesPart
+            return coordination.IsKnown
                 ? new(async token => (await coordination.FindHostAsync(token).ConfigureAwait(false) ?? throw CreateNoPartException()).Agreement)
                 : throw CreateNoPartException();
 
@@ -50,19 +51,13 @@ public sealed partial class GossipNode
     /// that vote on the table, but their votes are separate; see <see cref="GetTableStatusAsync"/>.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>The status. Null if no node has used the locks or the store yet, or if this node cannot vote and has not used them itself.</returns>
+    /// <returns>The status. Null if no node has used the locks or the store yet.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
     public async Task<TableStatus?> GetCoordinationStatusAsync(CancellationToken cancellationToken = default)
     {
         _context.GetRunningRuntime(nameof(GetCoordinationStatusAsync));
-        if (Coordination.Host is not { } host)
-        {
-            return null;
-        }
-
-        await Coordination.Monitor.RefreshAsync(host.Agreement, cancellationToken).ConfigureAwait(false);
-        return await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) with { StoreUsage = Coordination.Monitor.Usage };
+        return await Coordination.GetStatusAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask<ICoordination> GetCoordinationAsync(CancellationToken cancellationToken)

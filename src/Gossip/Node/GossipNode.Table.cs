@@ -53,6 +53,40 @@ public sealed partial class GossipNode
         return await VoterRemoval.RunAsync(node, registers, timeout, Time, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Recovers the table and the lock store from the latest data that any reachable member has, after a majority of their voters is lost for good.
+    /// <b>First stop the nodes that cannot be reached.</b> If they form a majority and keep running, the data splits into two histories, which never merge.
+    /// </summary>
+    /// <remarks>
+    /// Each of the two is recovered only if it has no majority, so the call can be repeated. A refused recovery is tried again for
+    /// <see cref="TableOptions.OperationTimeout"/>. <see cref="TableRecovery"/> and <see cref="CoordinationRecovery"/> list the surviving copies.
+    /// </remarks>
+    /// <param name="cancellationToken">Cancels the wait. A successor may still be created.</param>
+    /// <returns>The successors.</returns>
+    /// <exception cref="TableRecoveryException">This node does not vote, no member has a copy, or the cluster is about to recover by itself.</exception>
+    /// <exception cref="TableSupersededException">Other members already use a successor of this node's table.</exception>
+    /// <exception cref="CoordinationUnavailableException">Other members already use a successor of this node's lock store.</exception>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
+    public async Task<RecoveryResult> RecoverAsync(CancellationToken cancellationToken = default)
+    {
+        _context.GetRunningRuntime(nameof(RecoverAsync));
+        var (host, timeout) = (GetTable().Agreement, _options.Table!.OperationTimeout);
+
+        // The table comes first, because a node may need it to find the lock store.
+        var table = await RegisterRecovery.RunAsync(host, timeout, Time, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await Coordination.FindHostAsync(cancellationToken).ConfigureAwait(false) is { } locks
+                ? new(table, await RegisterRecovery.RunAsync(locks.Agreement, timeout, Time, cancellationToken).ConfigureAwait(false))
+                : new(table, null);
+        }
+        catch (TableRecoveryException e) when (table is not null)
+        {
+            throw new TableRecoveryException(e.Reason, table);
+        }
+    }
+
     /// <summary>Gets the methods that recover the table after it has lost a majority of its voters, and that detect such a recovery.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>

@@ -137,6 +137,10 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public ValueTask<ClientResult> AskAsync(IQuestion question, TimeSpan timeout, CancellationToken cancellationToken) =>
         CallAsync(isChange: false, (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks, question), timeout, cancellationToken);
 
+    /// <summary>Reads nothing. That proves a majority, and finds the current voters.</summary>
+    public ValueTask<ClientResult> ProveMajorityAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        AskAsync(new NoQuestion(), timeout, cancellationToken);
+
     public ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken) => Calls.TakeTurnAsync(timeout, cancellationToken);
 
     /// <summary>Gets the status of the register and its voters, as far as this node knows it.</summary>
@@ -299,5 +303,10 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
                 now,
                 $"this node does not vote{(condition.IsPermanent ? "" : " until it can write to its store again (it keeps retrying)")}: "
                 + $"{error.Message.TrimEnd('.')}"));
+    }
+
+    private sealed class NoQuestion : IQuestion
+    {
+        public byte[] Encode() => [];
     }
 }

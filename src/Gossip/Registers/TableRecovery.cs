@@ -8,7 +8,10 @@ namespace Gossip;
 /// Lets an operator recover the table when a majority of its voters is unreachable and will not come back. Recovery replaces the table with a successor: a
 /// new table that starts from the latest surviving data. Thread-safe.
 /// </summary>
-/// <remarks>No operator is needed if the cluster can prove that the voters' data is lost. It then recovers by itself; see docs/table.md.</remarks>
+/// <remarks>
+/// <see cref="GossipNode.RecoverAsync"/> recovers the table and the lock store in one call. No operator is needed if the cluster can prove that the voters'
+/// data is lost. It then recovers by itself; see docs/table.md.
+/// </remarks>
 public sealed class TableRecovery
 {
     private readonly Func<CancellationToken, ValueTask<AgreementHost>> _getHost;
@@ -96,14 +99,22 @@ public sealed record TableStoreReport(NodeId Node, long Epoch, long Revision, st
 /// <param name="Ordinal">The number of tables that preceded the successor.</param>
 public sealed record TableSuccession(Guid Table, Guid Successor, int Ordinal);
 
-/// <summary>Thrown when the table cannot be recovered. Nothing was changed. The message contains the reason.</summary>
+/// <summary>The result of <see cref="GossipNode.RecoverAsync"/>.</summary>
+/// <param name="Table">The old table and its successor. Null if the table worked.</param>
+/// <param name="Coordination">The old lock store and its successor. Null if the lock store worked, or no node has used it.</param>
+public sealed record RecoveryResult(TableSuccession? Table, TableSuccession? Coordination);
+
+/// <summary>Thrown when the table or the lock store cannot be recovered, which leaves it unchanged. The message contains the reason.</summary>
 public sealed class TableRecoveryException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableRecoveryException(string reason)
-        : base($"Nothing was recovered: {reason}.")
-    {
-    }
+        : base($"Nothing was recovered: {reason}.") => Reason = reason;
+
+    internal TableRecoveryException(string reason, TableSuccession table)
+        : base($"The table continues as {table.Successor}, but the locks and the store were not recovered: {reason}.") => Reason = reason;
+
+    internal string Reason { get; }
 }
 
 /// <summary>

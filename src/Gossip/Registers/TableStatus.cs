@@ -28,7 +28,10 @@ public sealed record TableStatus
     /// </summary>
     public ImmutableArray<TableVoter> Voters { get; init; } = [];
 
-    /// <summary>Whether a majority of the voters is available, as far as this node knows.</summary>
+    /// <summary>Whether the table and, if the cluster uses it, the lock store each have a majority of their voters, as far as this node knows.</summary>
+    public bool IsAvailable => HasQuorum && Coordination?.HasQuorum != false;
+
+    /// <summary>Whether a majority of <see cref="Voters"/> is available, as far as this node knows. <see cref="IsAvailable"/> covers both registers.</summary>
     public bool HasQuorum => Voters.Count(static voter => voter.State == TableVoterState.Serving) > Voters.Length / 2;
 
     /// <summary>Whether this node is one of the voters.</summary>
@@ -48,7 +51,7 @@ public sealed record TableStatus
     public required string Diagnosis { get; init; }
 
     /// <summary>
-    /// The status of the locks and the key-value store, on which the table's voters vote separately. Null while this node takes no part in the locks or
+    /// The status of the locks and the key-value store, on which the table's voters vote separately. Null until a node has used the locks or
     /// the store; see <see cref="GossipNode.GetCoordinationStatusAsync"/>.
     /// </summary>
     public TableStatus? Coordination { get; init; }

@@ -23,6 +23,10 @@ internal static class TableStatusReport
         };
     }
 
+    /// <summary>Describes a voter on another node. A restarted node may have a new store, and its notice then says nothing about the listed voter.</summary>
+    public static TableVoter Describe(AcceptorId voter, AgreementPeer? peer, TableVoterState state) =>
+        new(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
+
     /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
     private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, long now)
     {
@@ -41,10 +45,7 @@ internal static class TableStatusReport
             return new TableVoter(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state);
         }
 
-        // A voter is identified by its node and its storage. A restarted node may have new storage, and its notice then says nothing about the listed voter.
-        var peer = engine.Peers.GetValueOrDefault(voter.Node);
-        return new TableVoter(
-            voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
+        return Describe(voter, engine.Peers.GetValueOrDefault(voter.Node), state);
     }
 
     private static int? KnownVersion(AgreementEngine engine, RegisterFacts keys, ClusterView view)

@@ -1,4 +1,3 @@
-using Gossip.Agreement;
 using Gossip.Primitives;
 
 namespace Gossip.Registers;
@@ -7,7 +6,7 @@ namespace Gossip.Registers;
 internal static class VoterRemoval
 {
     /// <summary>The pause between two requests. A change of the voters usually takes a few round trips and disk flushes.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Removes a node from the voters of the registers. Returns false if the node has no seat in any of them.</summary>
     public static async Task<bool> RunAsync(
@@ -16,7 +15,7 @@ internal static class VoterRemoval
         var hasSeat = false;
         foreach (var host in registers)
         {
-            await host.AskAsync(new NoQuestion(), timeout, cancellationToken).ConfigureAwait(false); // proves a majority, and finds the current voters
+            await host.ProveMajorityAsync(timeout, cancellationToken).ConfigureAwait(false);
             var seat = (await host.GetStatusAsync(cancellationToken).ConfigureAwait(false)).Voters.FirstOrDefault(voter => voter.Node == node);
             hasSeat |= seat is not null;
             if (seat is { State: TableVoterState.Serving })
@@ -46,10 +45,5 @@ internal static class VoterRemoval
         }
 
         return hasSeat;
-    }
-
-    private sealed class NoQuestion : IQuestion
-    {
-        public byte[] Encode() => [];
     }
 }

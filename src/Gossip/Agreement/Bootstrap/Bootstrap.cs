@@ -48,7 +48,7 @@ internal sealed class Bootstrap
         _assignment = _ownSlot < 0 ? null : new BootstrapAssignment(setup, List!, _ownSlot, InferredId, isSuccession: !parent.IsNone);
         WaitReason = !parent.IsNone
             ? $"the bootstrap nodes must create a successor{(PreferredVoters is { } bootstrapNodes ? $" ({string.Join(", ", bootstrapNodes.Entries)})" : "")}; "
-                + $"if they are lost for good, recover the {setup.Name} on a node that votes"
+                + $"if they are lost for good, {Diagnosis.AdviseRecovery(setup.Name)}"
             : _ownSlot < 0 && _setup.Bootstrap.Kind != BootstrapKind.Listed
             ? "no table was found, and this node does not create one: set Seeds to nodes of an existing cluster"
             : _setup.Bootstrap.Kind != BootstrapKind.Listed
@@ -295,7 +295,7 @@ internal sealed class Bootstrap
                 CultureInfo.InvariantCulture,
                 $"more than {List!.Entries.Length} nodes {(_parent.IsNone ? "are present" : "are known")} as bootstrap nodes, {surplus} among them, "
                 + $"so two groups could each create a table: "
-                + $"raise {InitialNodes} (or {Expect}) on all nodes{(_parent.IsNone ? "" : $", or recover the {_setup.Name} on a node that votes")}");
+                + $"raise {InitialNodes} (or {Expect}) on all nodes{(_parent.IsNone ? "" : $", or {Diagnosis.AdviseRecovery(_setup.Name)}")}");
         }
 
         var presentCount = _assignment.Present.Count;

@@ -85,8 +85,8 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
     public bool IsHeldSmall => Monitor.Latest is not { IsLarge: true } && Monitor.FindOutdated(Host?.Agreement.Voters).Count > 0;
 
-    /// <summary>Whether this node has opened the register, or has a store of it from before a restart.</summary>
-    public bool TakesPart => Host is not null || HasStoreDirectory;
+    /// <summary>Whether this node has opened the register, has a store of it from before a restart, or knows its voters from gossip.</summary>
+    public bool IsKnown => Host is not null || HasStoreDirectory || FindAnnouncedOrigin() is not null;
 
     private bool HasStoreDirectory => _settings.DataDirectory is not null && Directory.Exists(StorePath);
 
@@ -210,6 +210,20 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     {
         var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
         return (await host.WriteAsync(new RaiseVersion(above), cancellationToken).ConfigureAwait(false)).Outcome == CoordinationOutcome.Done;
+    }
+
+    /// <summary>Gets the status without opening the register. Returns null if it does not exist, or if this node may vote and so is about to open it.</summary>
+    public async Task<TableStatus?> GetStatusAsync(CancellationToken cancellationToken)
+    {
+        if (Host is not { } host)
+        {
+            return !_table.Agreement.Setup.OffersVote && AnnouncedStatus.Read(Role, _node.View, _table.Agreement.Voters) is { } announced
+                ? announced with { StoreUsage = Monitor.Usage }
+                : null;
+        }
+
+        await Monitor.RefreshAsync(host.Agreement, cancellationToken).ConfigureAwait(false);
+        return await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) with { StoreUsage = Monitor.Usage };
     }
 
     /// <summary>Gets the register's host on this node. Returns null if the register does not exist.</summary>
@@ -352,7 +366,6 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
             {
                 Cluster = tableSetup.Cluster + "\0coordination",
                 Name = Role.Name,
-                RecoveryPropertyName = nameof(GossipNode.CoordinationRecovery),
                 Origin = origin,
                 PreferredVoters = () => _table.Agreement.Voters,
             };

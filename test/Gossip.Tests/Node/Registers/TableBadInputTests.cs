@@ -195,7 +195,7 @@ public sealed class TableBadInputTests : IDisposable
             node.TableOrNull!.Client.Timeout = ShortTimeout;
             var told = (await Assert.ThrowsAsync<TableUnavailableException>(() => InsertAsync(node, "too much", new byte[1]))).Message;
             Assert.Contains(link, told, StringComparison.Ordinal);
-            Assert.DoesNotContain(nameof(GossipNode.TableRecovery), told, StringComparison.Ordinal);
+            Assert.DoesNotContain(nameof(GossipNode.RecoverAsync), told, StringComparison.Ordinal);
             Assert.False(write.IsCompleted);
 
             node.TableOrNull!.Client.Timeout = TimeSpan.FromMinutes(1);

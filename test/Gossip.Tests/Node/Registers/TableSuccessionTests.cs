@@ -122,7 +122,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         reader.TableOrNull!.Client.Timeout = Timeout;
         var refused = await Assert.ThrowsAsync<TableUnavailableException>(() => WriteAsync(reader, "refused"));
         reader.TableOrNull!.Client.Timeout = Patience;
-        Assert.Contains("GossipNode.TableRecovery", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("`gossip table recover`, or with GossipNode.RecoverAsync", refused.Message, StringComparison.Ordinal);
         var stores = await voters[2].TableRecovery.SurveyAsync(Token);
         Assert.Equal(new[] { voters[2].Id, reader.Id }.Order(), stores.Select(store => store.Node).Order());
         Assert.True(stores[0].Version >= version, string.Join(' ', stores));

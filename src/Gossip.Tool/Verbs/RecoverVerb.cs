@@ -1,0 +1,143 @@
+using System.CommandLine;
+using System.Globalization;
+
+namespace Gossip.Tool;
+
+/// <summary>Lists the surviving copies of the table and the lock store, and recovers each of the two that has lost its majority.</summary>
+internal static class RecoverVerb
+{
+    private const int RetryMilliseconds = 200;
+
+    public static Command Create()
+    {
+        var locksOption = TableVerb.LocksOption();
+        var confirm = new Option<bool>("--yes") { Description = "Perform the recovery. Without this option, the surviving copies are only listed" };
+        return new Verb(
+            "recover",
+            "Restore the table, the locks and the store from their latest surviving copies after a majority of the voters is permanently lost.",
+            call => call.Get(confirm) ? RecoverAsync(call, call.Get(locksOption)) : SurveyAsync(call, call.Get(locksOption)),
+            "gossip table recover",
+            "gossip table recover --yes")
+        {
+            locksOption, confirm,
+        };
+    }
+
+    private static async Task<int> SurveyAsync(Call call, bool isLocksOnly)
+    {
+        var node = await call.JoinForTableAsync();
+        List<Copy> copies = [];
+        if (isLocksOnly)
+        {
+            await OpenLockStoreAsync(call, node);
+        }
+        else
+        {
+            await AddAsync(TableVerb.Table, node.TableRecovery);
+        }
+
+        // The tool finds the lock store through one of its voters, or else through the table.
+        var status = await node.GetTableStatusAsync(call.Token);
+        if (isLocksOnly || (status.Coordination is { } known && (status.HasQuorum || known.Voters.Any(static voter => voter.State == TableVoterState.Serving))))
+        {
+            await OpenLockStoreAsync(call, node);
+            await AddAsync(TableVerb.LockStore, node.CoordinationRecovery);
+        }
+        else if (status.Coordination is not null)
+        {
+            call.Output.Hint("The copies of the lock store cannot be listed until the table works. The recovery restores it too.");
+        }
+
+        call.Output.Table<Copy>(
+            copies,
+            new("NODE", static copy => copy.Node.DisplayName),
+            new("EPOCH", static copy => copy.Epoch.ToString(CultureInfo.InvariantCulture)),
+            new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
+            new("VERSION", static copy => copy.Version.ToString(CultureInfo.InvariantCulture)),
+            new("DIGEST", static copy => copy.Digest),
+            new("COPY OF", static copy => copy.Register));
+        call.Output.Hint(
+            "The first copy of each is the latest. Make sure that the lost nodes are stopped and stay stopped. Then add --yes to recover from those copies.");
+        return ExitCode.Success;
+
+        async Task AddAsync(string register, TableRecovery recovery) => copies.AddRange(
+            (await RetryAsync(call, () => recovery.SurveyAsync(call.Token)))
+                .Select(copy => new Copy(copy.Node, copy.Epoch, copy.Revision, copy.Ballot, copy.Digest, copy.Version, copy.Age, register)));
+    }
+
+    private static async Task<int> RecoverAsync(Call call, bool isLocksOnly)
+    {
+        // Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a voter.
+        var node = await call.OwnNodes.StartMemberAsync(static options => options.Table!.Votes = true, static _ => { }, call.Token);
+        if (isLocksOnly)
+        {
+            await OpenLockStoreAsync(call, node);
+        }
+
+        var (table, lockStore) = isLocksOnly
+            ? new RecoveryResult(null, await RetryAsync(call, () => node.CoordinationRecovery.RecoverAsync(call.Token)))
+            : await node.RecoverAsync(call.Token);
+        if (table is null && lockStore is null)
+        {
+            throw new ToolException(ExitCode.Failed, "Nothing was recovered: a majority of the voters answers, so there is nothing to recover.");
+        }
+
+        var first = isLocksOnly ? lockStore : table;
+        call.Output.Lines(
+            new Recovered(first?.Table, first?.Successor, first?.Ordinal, isLocksOnly ? null : lockStore),
+            new[]
+            {
+                table is null ? null : $"The table continues as {table.Successor}.",
+                lockStore is null ? null : $"The locks and the store continue as {lockStore.Successor}.",
+            }.OfType<string>());
+
+        // The recovery lasts only if a member has taken over the votes of the tool's node.
+        await node.StopAsync(call.Token);
+        await using var witness = call.OwnNodes.CreateForShellCommand(ownTimeout: null);
+        var errors = await TableVerb.ProbeAsync(call, await witness.GetConnectedNodeAsync(call.Token), isLocksOnly);
+        return (errors.Table ?? errors.LockStore) is { } error
+            ? throw new ToolException(ExitCode.Unavailable, $"No member has taken over the votes of the tool's node. Start a node that may vote. {error}")
+            : ExitCode.Success;
+    }
+
+    /// <summary>Makes the node find the lock store. A read does that, if gossip does not show a voter.</summary>
+    private static async Task OpenLockStoreAsync(Call call, GossipNode node)
+    {
+        if (await node.GetCoordinationStatusAsync(call.Token) is { } status && status.Voters.Any(static voter => voter.State == TableVoterState.Serving))
+        {
+            return;
+        }
+
+        var (_, error) = await TableVerb.ProbeAsync(call, node, isLocksOnly: true);
+        if (await node.GetCoordinationStatusAsync(call.Token) is null)
+        {
+            throw error is null ? TableVerb.CoordinationNotUsedError() : new ToolException(ExitCode.Unavailable, error);
+        }
+    }
+
+    /// <summary>
+    /// Retries a recovery, or a listing of the surviving copies, until the timeout. Both are refused while the tool's newly started node is still learning
+    /// which table exists and which voters are lost.
+    /// </summary>
+    private static async Task<T> RetryAsync<T>(Call call, Func<Task<T>> operation)
+    {
+        var start = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await operation();
+            }
+            catch (TableRecoveryException) when (TimeProvider.System.GetElapsedTime(start) < call.Timeout)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(RetryMilliseconds), TimeProvider.System, call.Token);
+            }
+        }
+    }
+
+    /// <summary>A <see cref="TableStoreReport"/> with the name of its register.</summary>
+    internal sealed record Copy(NodeId Node, long Epoch, long Revision, string Ballot, string Digest, int Version, TimeSpan Age, string Register);
+
+    /// <summary>The <see cref="TableSuccession"/> of the table, or with <c>--locks</c> that of the lock store, and beside it that of the lock store.</summary>
+    internal sealed record Recovered(Guid? Table, Guid? Successor, int? Ordinal, TableSuccession? Coordination);
+}

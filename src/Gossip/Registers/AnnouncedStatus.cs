@@ -1,0 +1,47 @@
+using Gossip.Agreement;
+
+namespace Gossip.Registers;
+
+/// <summary>Derives the status of a register from gossip, for a node that has not opened the register and so has no engine to ask.</summary>
+internal static class AnnouncedStatus
+{
+    /// <summary>Reads the status. Returns null if no present member has the register, or its voters are still opening it.</summary>
+    /// <param name="role">The register.</param>
+    /// <param name="view">The members.</param>
+    /// <param name="expected">The voters of the table. They become the first voters of a new register.</param>
+    public static TableStatus? Read(RegisterRole role, ClusterView view, Configuration? expected)
+    {
+        var peers = new PeerDirectory(role.Facts).Read(view).ToDictionary(static peer => peer.Id);
+        if (peers.Values.Where(static peer => peer is { IsPresent: true, Notice.Lineage.IsNone: false }).MaxBy(static peer => peer.Notice!.Lineage.Ordinal)
+            is not { Notice.Lineage.Incarnation: var incarnation })
+        {
+            return null;
+        }
+
+        // Only voters announce the list of voters, so the last notice of a dead one counts too.
+        var configuration = peers.Values.Select(static peer => peer.Notice).Where(notice => notice?.Lineage.Incarnation == incarnation)
+            .Select(static notice => notice!.Configuration).MaxBy(static voters => voters?.Epoch);
+        if (configuration is null && expected?.Acceptors.Any(voter => peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer
+            && peer.Notice?.Lineage.Incarnation != incarnation) == true)
+        {
+            return null;
+        }
+
+        var seats = (configuration?.Acceptors ?? []).Select(voter =>
+        {
+            var peer = peers.GetValueOrDefault(voter.Node);
+            var (state, trouble) = Diagnosis.DiagnosePeer(voter, peer);
+            return (Voter: TableStatusReport.Describe(voter, peer, state), Trouble: trouble);
+        }).ToList();
+        var status = new TableStatus
+        {
+            Incarnation = incarnation,
+            Epoch = configuration?.Epoch ?? 0,
+            Voters = [.. seats.Select(static seat => seat.Voter)],
+            KnownVersion = null,
+            Diagnosis = seats.Count == 0 ? "No reachable member is a voter."
+                : string.Join(' ', seats.Where(static seat => seat.Trouble.Length > 0).Select(static seat => $"{seat.Trouble}.")),
+        };
+        return status.HasQuorum ? status : status with { Diagnosis = $"{status.Diagnosis} {Diagnosis.AdviseOnMissingMajority(role.Name)}" };
+    }
+}
