@@ -60,7 +60,10 @@ internal static class GossipCommand
         var root = new Command("gossip", "Inspect and work with an Orleans.Gossip cluster.")
         {
             MembersVerb.Create(),
+            SilosVerb.Create(),
             ExplainVerb.Create(),
+            OperatorVerbs.Forget(),
+            OperatorVerbs.Leave(),
             WatchVerb.Create(),
             TopVerb.Create(),
             TagsVerb.Create(),
@@ -73,6 +76,7 @@ internal static class GossipCommand
             StoreVerb.Create(),
             LockVerb.Create(),
             LeaderVerb.Create(),
+            OperatorVerbs.HandOver(),
             TableVerb.Create(),
             KeysVerb.Create(),
             DoctorVerb.Create(),

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Gossip.Tool;
@@ -21,6 +24,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
     private readonly NodeLogger _logger = new(log);
     private readonly List<ServiceProvider> _services = [];
+    private readonly ApplicationLifetime _lifetime = new(NullLogger<ApplicationLifetime>.Instance);
     private GossipNode? _client;
     private bool _shellHasMember;
 
@@ -29,6 +33,9 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
     /// <summary>The member that this keeper has started, or null if there is none.</summary>
     public GossipNode? Member { get; private set; }
+
+    /// <summary>Cancelled when a node of this keeper accepts a request to leave. The verb must then end, which stops the node.</summary>
+    public CancellationToken LeaveRequested => _lifetime.ApplicationStopping;
 
     /// <summary>Creates a keeper for a single command of a shell. Call it on the shell's keeper.</summary>
     /// <param name="ownTimeout">The command's own timeout, or null to use the shell's.</param>
@@ -45,6 +52,14 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
         _client ??= await StartAsync(NodeSettings.ConfigureAsClient, static _ => { }, cancellationToken);
         return _client.View.Members.Any(static member => !member.IsLocal) ? _client : throw NoMemberReachedError();
+    }
+
+    /// <summary>Starts this keeper's client with options of its own, and returns it.</summary>
+    /// <exception cref="ToolException">No member was reached.</exception>
+    public async Task<GossipNode> StartClientAsync(Action<GossipOptions> configure, CancellationToken cancellationToken)
+    {
+        _client = await StartAsync(NodeSettings.ConfigureAsClient + configure, static _ => { }, cancellationToken);
+        return await GetConnectedNodeAsync(cancellationToken);
     }
 
     /// <summary>Like <see cref="GetConnectedNodeAsync"/>, but succeeds even if no member is reachable or the seeds cannot be resolved.</summary>
@@ -106,6 +121,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     {
         var services = new ServiceCollection()
             .AddSingleton(settings.Read(parsed))
+            .AddSingleton<IHostApplicationLifetime>(_lifetime)
             .AddLogging(logging => logging.SetMinimumLevel(LogLevel.Debug).AddProvider(_logger))
             .AddGossip(options =>
             {

@@ -135,6 +135,7 @@ internal sealed class NodeSettings
         options.BindAddress = $"{bind?.Host ?? Loopback}:0";
         options.AdvertiseAddress = advertised?.Host;
         options.NodeId = null;
+        options.AllowLeaveRequests = false; // only an agent ends when its node leaves
         options.WebOnly = false;
         options.Web.Address = null;
         options.Tags.Clear();

@@ -36,6 +36,7 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(Received))]
 [JsonSerializable(typeof(RecoverVerb.Copy))]
 [JsonSerializable(typeof(RecoverVerb.Recovered))]
+[JsonSerializable(typeof(SiloEntry))]
 [JsonSerializable(typeof(StoreBackup))]
 [JsonSerializable(typeof(StoreUsage))]
 [JsonSerializable(typeof(StoreVerb.Entry))]

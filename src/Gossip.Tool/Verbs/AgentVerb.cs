@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using Gossip.Primitives;
 
@@ -21,6 +22,7 @@ internal sealed class AgentVerb
     private readonly Option<string[]> _meta = new("--meta") { Description = "Metadata of the agent", HelpName = "KEY=VALUE" };
     private readonly Option<bool> _allowChanges =
         new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata with `gossip tags` and `gossip meta`" };
+    private readonly Option<bool> _allowLeave = new("--allow-leave") { Description = "Let other nodes end the agent with `gossip leave`" };
     private readonly Option<bool> _raw = new("--raw") { Description = "Keep the line end of a reply that is a single line of text" };
     private readonly Option<TimeSpan?> _grace = JobRunner.GraceOption();
 
@@ -39,7 +41,8 @@ internal sealed class AgentVerb
             "gossip agent --on-request '129=uptime' --allow-changes",
             "gossip agent --on-topic 'deploy.*=./deploy.sh' --on-change 'logger -t cluster'")
         {
-            agent._onMessage, agent._onRequest, agent._onTopic, agent._onChange, agent._tags, agent._meta, agent._allowChanges, agent._raw, agent._grace,
+            agent._onMessage, agent._onRequest, agent._onTopic, agent._onChange, agent._tags, agent._meta,
+            agent._allowChanges, agent._allowLeave, agent._raw, agent._grace,
         };
     }
 
@@ -47,6 +50,7 @@ internal sealed class AgentVerb
     {
         var subscriptions = (call.Get(_onTopic) ?? []).Select(Pairs.Split).ToList();
         var runner = call.CreateRunner(_grace);
+        using var leaving = call.OwnNodes.LeaveRequested.Register(() => call.Invocation.Interrupts.Receive(PosixSignal.SIGINT));
         var node = await call.OwnNodes.StartMemberAsync(options => Configure(call, options), created => AddHandlers(call, runner, created), call.Token);
         try
         {
@@ -90,6 +94,7 @@ internal sealed class AgentVerb
     private void Configure(Call call, GossipOptions options)
     {
         options.AllowUpdates |= call.Get(_allowChanges);
+        options.AllowLeaveRequests = call.Get(_allowLeave);
         foreach (var tag in call.Get(_tags) ?? [])
         {
             options.Tags.Add(tag);

@@ -24,6 +24,7 @@ internal static class LeaderVerb
         };
         var grace = JobRunner.GraceOption();
         var watch = new Option<bool>("--watch", "-w") { Description = "Print each new leader, until Ctrl+C" };
+        var allowChanges = new Option<bool>("--allow-changes") { Description = "Let other nodes end this node's leadership with `gossip handover`" };
         return new Verb(
             "leader",
             "Print which node leads, or run a command on one node at a time.",
@@ -32,12 +33,14 @@ internal static class LeaderVerb
             "gossip leader billing --watch",
             "gossip leader billing -- ./send-bills.sh")
         {
-            name, command, watch, grace,
+            name, command, watch, allowChanges, grace,
         };
 
         async Task<int> RunAsync(Call call)
         {
-            var locks = (await call.JoinForTableAsync()).Locks;
+            var locks = (call.Get(allowChanges)
+                ? await call.OwnNodes.StartClientAsync(static options => options.AllowUpdates = true, call.Token)
+                : await call.JoinForTableAsync()).Locks;
             if (call.Get(command) is { Length: > 0 } program)
             {
                 return await LeadAsync(call, locks, call.Get(name), program, call.CreateRunner(grace));

@@ -28,6 +28,11 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             return context.Failed($"The gossip node is {node.State}.");
         }
 
+        if (node.IsHostAskedToStop)
+        {
+            return context.Failed("The gossip node was asked to leave the cluster, and has signalled its host to stop.");
+        }
+
         if (node.FatalError is { } fault)
         {
             return context.Failed($"The gossip node cannot recover by itself. Restart the process. {fault.Message}", fault);

@@ -6,6 +6,7 @@ using Gossip.Node;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -168,6 +169,7 @@ public static class GossipServiceCollectionExtensions
                 // A caller's token cancels only its wait, because the host needs the node afterwards.
                 StartOnDemand = cancellationToken => provider.GetService<ExternalLifecycle>()?.StartAsync(provider, cancellationToken)
                     ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
+                StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
             };
             foreach (var handler in provider.GetServices<ScopedHandler>())
             {

@@ -1,8 +1,18 @@
+using Gossip.Runtime;
+
 namespace Gossip;
 
 /// <content>Questions and requests that operators send to members.</content>
 public sealed partial class GossipNode
 {
+    private volatile bool _isHostAskedToStop;
+
+    /// <summary>Signals the node's host to stop. Null for a node without a host.</summary>
+    internal Action? StopHost { get; init; }
+
+    /// <summary>Whether a request to leave has signalled the host. A host that was started without waiting for that signal keeps running.</summary>
+    internal bool IsHostAskedToStop => _isHostAskedToStop;
+
     /// <summary>
     /// Declares for the whole cluster that a dead member will not come back. Other members stop contacting it and omit it from their views. If the member
     /// is in fact still running, it rejoins with its next message.
@@ -11,8 +21,11 @@ public sealed partial class GossipNode
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>True if the member was known and was either dead or had left.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
-    public Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken = default) =>
-        _context.GetRunningRuntime(nameof(ForgetAsync)).Pump.CallAsync((engine, now) => engine.Forget(now, id), cancellationToken);
+    /// <exception cref="RequestException">This node is a client, which must ask the members, and none of them answered or supports that.</exception>
+    public Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken = default) => _removals.ForgetAsync(id, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task RequestLeaveAsync(NodeId member, CancellationToken cancellationToken = default) => _leaveRequests.RequestLeaveAsync(member, cancellationToken);
 
     /// <summary>
     /// Explains why a member has its state in this node's view. A client does not probe members itself, so it asks a member for the explanation.
@@ -46,5 +59,27 @@ public sealed partial class GossipNode
         var update = new NodeUpdate();
         change(update);
         await _updates.UpdateAsync(member, update, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Leaves at a node's request. A hosted application stops as a whole, because its services and its silo cannot work without the node.</summary>
+    private void BeginRequestedLeave()
+    {
+        _isHostAskedToStop = StopHost is not null;
+        _ = Task.Run(async () =>
+        {
+            try
+            {
+                StopHost?.Invoke();
+                await (StopHost is null ? LeaveAsync() : Task.CompletedTask).ConfigureAwait(false);
+            }
+            catch (GossipStateException)
+            {
+                // The node has already left or stopped.
+            }
+            catch (Exception e)
+            {
+                GossipLog.RequestedLeaveFailed(Logger, e);
+            }
+        });
     }
 }

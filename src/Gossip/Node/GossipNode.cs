@@ -35,6 +35,8 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
     private readonly Explanations _explanations;
     private readonly Activities _activities;
     private readonly RemoteUpdates _updates;
+    private readonly Removals _removals;
+    private readonly LeaveRequests _leaveRequests;
     private readonly RegisterMetrics _registerMetrics;
     private readonly SemaphoreSlim _lifecycleLock = new(1, 1);
     private readonly CancellationTokenSource _stopping = new();
@@ -55,7 +57,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Messages = new GossipMessaging(_context, options.MessageTypes, options.Messaging, options.StopTimeout);
         Topics = new GossipTopics(_context, Messages.Service, options.Messaging);
         Streams = new GossipStreams(_context, options.Streaming, Messages.Service);
-        Locks = new GossipLocks(_context, GetCoordinationAsync);
+        Locks = new GossipLocks(_context, GetCoordinationAsync, Messages.Service, options.AllowUpdates);
         Store = new GossipStore(_context, GetCoordinationAsync, options.MessageTypes);
         _context.Meter.Counter("gossip.locks.renewals", "{renewal}",
             "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => CoordinationOrNull?.Host?.Locks.Renewals ?? 0);
@@ -68,6 +70,8 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         _activities = new Activities(_context, Messages.Service, options.Profile);
         _updates = new RemoteUpdates(_context, Messages.Service);
         _updates.Serve(options.AllowUpdates, options.MaxMetadataBytes);
+        _removals = new Removals(_context, Messages.Service);
+        _leaveRequests = new LeaveRequests(_context, Messages.Service, options.AllowLeaveRequests, BeginRequestedLeave);
     }
 
     /// <summary>Gets the current state of the node.</summary>

@@ -66,6 +66,17 @@ public interface IGossipMembers
     /// <exception cref="GossipStateException">The node is not running.</exception>
     Task UpdateAsync(Action<NodeUpdate> change, CancellationToken cancellationToken = default);
 
+    /// <summary>Asks a member to leave the cluster. Unless it is this node, the member must set <see cref="GossipOptions.AllowLeaveRequests"/>.</summary>
+    /// <remarks>
+    /// A member in a host, such as a silo, stops that host as on Ctrl+C. Any other member calls <see cref="GossipNode.LeaveAsync"/>, and its process goes on.
+    /// </remarks>
+    /// <param name="member">The member.</param>
+    /// <param name="cancellationToken">Cancels the wait. The member may still leave.</param>
+    /// <returns>A task that completes when the member has agreed, or is already leaving. <see cref="View"/> shows when it has left.</returns>
+    /// <exception cref="RequestException">The member does not allow it, runs an earlier release, or cannot be reached.</exception>
+    /// <exception cref="GossipStateException">This node is not running.</exception>
+    Task RequestLeaveAsync(NodeId member, CancellationToken cancellationToken = default);
+
     /// <summary>Sets one of the node's own metadata values.</summary>
     /// <inheritdoc cref="UpdateAsync(Action{NodeUpdate}, CancellationToken)" path="/exception"/>
     /// <param name="key">The key: 1 to 256 bytes, case-sensitive.</param>

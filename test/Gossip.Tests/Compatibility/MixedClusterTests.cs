@@ -40,6 +40,8 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
             await MeetAsync([first, second], ours);
             await TalkAsync(first, ours, heard);
             await VoteAsync([first, second], ours);
+            var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => ours[0].RequestLeaveAsync(first.Id, Token));
+            Assert.Contains("Upgrade that node", refusal.Message, StringComparison.Ordinal);
             await LockAsync(first, ours);
             await using var client = await ReleasedNode.StartClientAsync(assembly, cluster.Name, key, LocalCluster.Address(ours[0]));
             await ReachClientAsync(client, [first, second], ours);

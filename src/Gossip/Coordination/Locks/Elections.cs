@@ -25,7 +25,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
         {
             cancellationToken.ThrowIfCancellationRequested(); // in the previous iteration, cancelled work may have returned without throwing
             await node.WaitUntilStartedAsync(MayLead, cancellationToken).ConfigureAwait(false);
-            var term = BeginTerm();
+            var term = BeginTerm(name);
             using var termCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Ended);
             var eligibilityWatch = candidates is null
                 ? Task.CompletedTask
@@ -52,6 +52,31 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
 
     public bool HandOver(string name, NodeId next) => _terms.TryGetValue(name, out var term) && term.End(next);
 
+    /// <summary>Ends the term with a fencing token at a node's request. Returns whether this node has that term, even if it is already ending.</summary>
+    public bool EndTerm(string name, long token, NodeId next, NodeInstance requester)
+    {
+        if (!_terms.TryGetValue(name, out var term) || term.Token != token)
+        {
+            return false;
+        }
+
+        if (term.End(next))
+        {
+            LockLog.HandsOver(node.Logger, name, requester);
+        }
+
+        return true;
+    }
+
+    /// <summary>Whether this node leads an election, or waits to lead it.</summary>
+    public bool IsCandidate(string name)
+    {
+        lock (_gate)
+        {
+            return _unfinished.Any(term => term.Name == name);
+        }
+    }
+
     /// <summary>Cancels the work of all leaders on a node that is stopping or leaving. Completes when that work has ended and its locks are released.</summary>
     public Task EndAllAsync()
     {
@@ -66,7 +91,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
         }
     }
 
-    private Term BeginTerm()
+    private Term BeginTerm(string name)
     {
         lock (_gate)
         {
@@ -75,7 +100,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
                 throw new GossipStateException(nameof(GossipLocks.LeadAsync), state);
             }
 
-            var term = new Term(Scheduler.For(node.TimeProvider));
+            var term = new Term(name, Scheduler.For(node.TimeProvider));
             _unfinished.Add(term);
             return term;
         }
@@ -96,6 +121,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
     {
         var held = (await usage.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
         held.Ended.UnsafeRegister(static term => ((Term)term!).End(), term);
+        term.Token = held.Token;
         _terms[name] = term;
         try
         {
@@ -150,10 +176,15 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
 
     /// <summary>One attempt to lead: the wait for the lock, and the period of leadership that follows.</summary>
     [SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release.")]
-    private sealed class Term(Scheduler scheduler)
+    private sealed class Term(string name, Scheduler scheduler)
     {
         private readonly CancellationTokenSource _cancellation = new();
         private volatile bool _hasEnded;
+
+        public string Name => name;
+
+        /// <summary>The fencing token, once this node leads.</summary>
+        public long Token { get; set; }
 
         /// <summary>Cancelled when the work has to end.</summary>
         public CancellationToken Ended => _cancellation.Token;

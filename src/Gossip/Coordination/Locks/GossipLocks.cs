@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Coordination;
+using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
@@ -14,11 +15,13 @@ public sealed class GossipLocks : IGossipLocks
     private readonly INodeContext _node;
     private readonly CoordinationSource _source;
     private readonly Elections _elections;
+    private readonly HandOverRequests? _handOvers; // null only where locks run without a network
 
-    internal GossipLocks(INodeContext node, CoordinationSource source)
+    internal GossipLocks(INodeContext node, CoordinationSource source, MessagingService? messages = null, bool allowsHandOver = false)
     {
         (_node, _source, Usage) = (node, source, new LockUsage(node, source));
         _elections = new Elections(node, Usage);
+        _handOvers = messages is null ? null : new HandOverRequests(node, messages, _elections, allowsHandOver);
     }
 
     internal LockUsage Usage { get; }
@@ -63,6 +66,13 @@ public sealed class GossipLocks : IGossipLocks
     {
         ArgumentNullException.ThrowIfNull(name);
         return _elections.HandOver(name, next);
+    }
+
+    /// <inheritdoc/>
+    public Task<LockHolder?> RequestHandOverAsync(string name, NodeId next = default, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return _handOvers!.RequestAsync(() => FindAsync(name, cancellationToken), next, cancellationToken);
     }
 
     /// <inheritdoc/>

@@ -72,6 +72,23 @@ public interface IGossipLocks
     /// </returns>
     bool HandOver(string name, NodeId next = default);
 
+    /// <summary>
+    /// Asks the leader of an election to call <see cref="HandOver"/>, whichever member or client it is. Unless it is this node, the leader must set
+    /// <see cref="GossipOptions.AllowUpdates"/>.
+    /// </summary>
+    /// <param name="name">The name of the election.</param>
+    /// <param name="next">The node that leads next, if it is waiting in this election. Default: the node that has waited longest.</param>
+    /// <param name="cancellationToken">Cancels the wait. The leader may still hand over.</param>
+    /// <returns>
+    /// The leader whose work was cancelled, or null if no node leads. The next leader starts once that work has ended; <see cref="WatchAsync"/> shows it. The
+    /// former leader stays a candidate, and leads again if no other node is waiting.
+    /// </returns>
+    /// <exception cref="RequestException">
+    /// The leader does not allow it, runs an earlier release, or cannot be reached. Also thrown if the name is held as a lock.
+    /// </exception>
+    /// <inheritdoc cref="FindAsync" path="/exception"/>
+    Task<LockHolder?> RequestHandOverAsync(string name, NodeId next = default, CancellationToken cancellationToken = default);
+
     /// <summary>Finds the holder of a lock, or the leader of an election. The result includes every change that completed before the call.</summary>
     /// <param name="name">The name of the lock or the election.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

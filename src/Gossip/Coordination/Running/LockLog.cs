@@ -19,6 +19,9 @@ internal static partial class LockLog
             + "End the work and dispose the lock when its token is cancelled, or raise GossipOptions.StopTimeout.")]
     public static partial void LeftToExpire(ILogger logger, int count, string name);
 
+    [LoggerMessage(512, LogLevel.Information, "This node hands over the leadership of '{Name}', because {Requester} has asked for it.")]
+    public static partial void HandsOver(ILogger logger, string name, NodeInstance requester);
+
     [LoggerMessage(
         520,
         LogLevel.Information,

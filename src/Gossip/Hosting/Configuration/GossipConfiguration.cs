@@ -82,6 +82,7 @@ internal static partial class GossipConfiguration
         section.List(nameof(options.EncryptionKeys), options.EncryptionKeys, commasOnly: true, isSecurityOption: true);
         section.Flag(nameof(options.AllowKeyChanges), value => options.AllowKeyChanges = value);
         section.Flag(nameof(options.AllowUpdates), value => options.AllowUpdates = value);
+        section.Flag(nameof(options.AllowLeaveRequests), value => options.AllowLeaveRequests = value);
         section.Flag(nameof(options.AllowPlaintext), value => options.AllowPlaintext = value);
         section.List(nameof(options.AllowedNetworks), options.AllowedNetworks, isSecurityOption: true);
         section.Size<int>(nameof(options.MaxDatagramSize), value => options.MaxDatagramSize = value);

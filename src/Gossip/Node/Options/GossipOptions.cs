@@ -205,10 +205,17 @@ public class GossipOptions
 
     /// <summary>
     /// Whether other nodes may change this node's tags and metadata by using
-    /// <see cref="GossipNode.UpdateAsync(NodeId, Action{NodeUpdate}, CancellationToken)"/> or the <c>gossip</c> command-line tool. If true, every member and
-    /// client can make such changes. Use <see cref="EncryptionKeys"/> to restrict which nodes can connect. Default: false.
+    /// <see cref="GossipNode.UpdateAsync(NodeId, Action{NodeUpdate}, CancellationToken)"/> or the <c>gossip</c> command-line tool, and make it hand over
+    /// its leaderships with <see cref="IGossipLocks.RequestHandOverAsync"/>. If true, every member and client can make such changes. Use
+    /// <see cref="EncryptionKeys"/> to restrict which nodes can connect. Default: false.
     /// </summary>
     public bool AllowUpdates { get; set; }
+
+    /// <summary>
+    /// Whether other nodes may make this node leave the cluster, by using <see cref="IGossipMembers.RequestLeaveAsync"/> or <c>gossip leave</c>. A node in a
+    /// host then stops that host. If true, every member and client can do so. Default: false.
+    /// </summary>
+    public bool AllowLeaveRequests { get; set; }
 
     /// <summary>
     /// Whether the node may listen on a non-loopback address without either <see cref="EncryptionKeys"/> or mutual TLS (see

@@ -176,6 +176,15 @@ internal static partial class GossipLog
     [LoggerMessage(57, LogLevel.Information, "UDP works again, or the members that it did not reach are gone.")]
     public static partial void UdpWorks(ILogger logger);
 
+    [LoggerMessage(
+        90,
+        LogLevel.Warning,
+        "{Requester} has asked this node to leave the cluster. If the node runs in a host, the host stops. Otherwise the node's calls fail until JoinAsync.")]
+    public static partial void LeaveRequested(ILogger logger, NodeInstance requester);
+
+    [LoggerMessage(91, LogLevel.Error, "This node was asked to leave the cluster, but that failed. Stop the process.")]
+    public static partial void RequestedLeaveFailed(ILogger logger, Exception error);
+
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]
     public static partial void RequestRefused(ILogger logger, string address, int status, string reason);
 }

@@ -3,7 +3,7 @@ using Gossip.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 
-namespace Gossip.Tests.Node;
+namespace Gossip.Tests.Node.Registers;
 
 /// <summary>The status, the health check and the recovery cover the table and the lock store, in virtual time.</summary>
 public sealed class BothRegistersTests
@@ -49,7 +49,6 @@ public sealed class BothRegistersTests
     {
         await using var cluster = await LoseMajorityAsync();
         var node = cluster["a"];
-        await UntilAsync(cluster, node, static status => status is { HasQuorum: false, Coordination.HasQuorum: false });
 
         Exception[] errors =
         [
@@ -70,6 +69,7 @@ public sealed class BothRegistersTests
         await UntilAsync(cluster, cluster["observer"], static status => status is { IsAvailable: true, Voters.Length: 3, Coordination.Voters.Length: 3 });
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(2), Token); // until all voters have the write
         cluster.Cut(["b", "c"]);
+        await UntilAsync(cluster, cluster["a"], static status => status is { HasQuorum: false, Coordination.HasQuorum: false });
         return cluster;
     }
 

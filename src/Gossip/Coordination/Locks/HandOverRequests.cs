@@ -1,0 +1,122 @@
+using Gossip.Messaging;
+using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Wire;
+
+namespace Gossip.Coordination;
+
+/// <summary>Asks the leader of an election to hand over, and answers such requests. Members pass a request on to a leader that is their client.</summary>
+internal sealed class HandOverRequests
+{
+    /// <summary>The reserved message type number for a <see cref="HandOverRequest"/>. The reply is one byte: 1 if the term has ended.</summary>
+    public const int HandOverMessageType = 40;
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+
+    private readonly INodeContext _node;
+    private readonly MessagingService _messages;
+    private readonly Elections _elections;
+    private readonly bool _isAllowed;
+
+    public HandOverRequests(INodeContext node, MessagingService messages, Elections elections, bool isAllowed)
+    {
+        (_node, _messages, _elections, _isAllowed) = (node, messages, elections, isAllowed);
+        messages.Handlers.Add(HandOverMessageType, MessageVerb.Request, HandleRequestAsync);
+    }
+
+    /// <summary>Ends the current term of an election. Returns its leader, or null if there is none.</summary>
+    public async Task<LockHolder?> RequestAsync(Func<Task<LockHolder?>> findLeader, NodeId next, CancellationToken cancellationToken)
+    {
+        if (await findLeader().ConfigureAwait(false) is not { } leader)
+        {
+            return null;
+        }
+
+        // The voters can name a leader before that node has learned of its election, and before a client is connected to a member again.
+        var request = new HandOverRequest(leader.Name, leader.Node.Id, leader.Token, next);
+        var startedAt = _node.TimeProvider.GetTicks();
+        while (true)
+        {
+            var answers = await AskAsync(request, cancellationToken).ConfigureAwait(false);
+            if (answers.Any(static answer => answer.Outcome == SendOutcome.Handled && answer.Reply.Encoded.Span is [1]))
+            {
+                return leader;
+            }
+
+            if ((await findLeader().ConfigureAwait(false))?.Token != leader.Token)
+            {
+                return leader;
+            }
+
+            var refusals = answers.Where(static answer => answer.Outcome == SendOutcome.Refused).ToList();
+            if (refusals.Count > 0)
+            {
+                throw new RequestRefusedException(leader.Node, refusals[0].Error);
+            }
+
+            if (_node.TimeProvider.Since(startedAt) >= OperatorRequests.Options.Timeout)
+            {
+                throw new MemberUnreachableException(leader.Node, "the leader did not answer. If it is dead, another node leads once its lease has expired.");
+            }
+
+            await Task.Delay(RetryPause, _node.TimeProvider, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static Answer Reply(bool hasEnded) => new(SendOutcome.Handled, Reply: MessagePayload.FromBytes(new[] { hasEnded ? (byte)1 : (byte)0 }));
+
+    private async Task<Answer[]> AskAsync(HandOverRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Leader == _node.Self.Id)
+        {
+            return [HandOver(request, _node.Self)];
+        }
+
+        var payload = MessagePayload.FromBytes(WireEncoding.Encode(request, HandOverRequest.Write));
+        if (_node.View.Find(request.Leader) is not null || _node.Clients.Find(request.Leader) is not null)
+        {
+            return [(await _messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false)).Answer];
+        }
+
+        var members = await _messages.AskMembersAsync(_node.View, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
+        return [.. members.Select(static member => member.Answer)];
+    }
+
+    private async ValueTask<MessagePayload> HandleRequestAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        var answer = Reply(hasEnded: false);
+        if (!HandOverRequest.TryRead(context.Payload.Encoded.Span, out var request))
+        {
+            answer = Answer.Refused("the request is malformed");
+        }
+        else if (request.Leader == _node.Self.Id)
+        {
+            answer = _isAllowed ? HandOver(request, context.Sender) : Answer.Refused(
+                "the leader lets no other node end its leadership. Set its GossipOptions.AllowUpdates, or start `gossip leader` with --allow-changes");
+        }
+        else if (_node.SpreadsFacts && _node.Clients.Find(request.Leader) is not null)
+        {
+            var payload = MessagePayload.FromBytes(WireEncoding.Encode(request, HandOverRequest.Write));
+            var (_, passed) = await _messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
+            answer = passed.Outcome is SendOutcome.Handled or SendOutcome.Refused ? passed : answer;
+        }
+
+        return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw new AnswerException(answer);
+    }
+
+    private Answer HandOver(HandOverRequest request, NodeInstance requester) => _elections.IsCandidate(request.Name)
+        ? Reply(_elections.EndTerm(request.Name, request.Token, request.Next, requester))
+        : Answer.Refused("the target holds this name as a lock, and not as the leader of an election. Only its holder can release a lock");
+}
+
+/// <summary>Asks the leader of an election to end its term.</summary>
+/// <param name="Name">The name of the election.</param>
+/// <param name="Leader">The leader: the receiver, or one of its clients.</param>
+/// <param name="Token">The fencing token of the term, so that a late or repeated request does not end the next term.</param>
+/// <param name="Next">The node that leads next, if it is waiting.</param>
+[WireMessage]
+internal readonly partial record struct HandOverRequest(
+    [Field(1, MaxBytes = CoordinationLimits.MaxNameBytes)] string Name,
+    [Field(2)] NodeId Leader,
+    [Field(3)] long Token,
+    [Field(4, IsOptional = true)] NodeId Next);

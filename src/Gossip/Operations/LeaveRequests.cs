@@ -1,0 +1,66 @@
+using Gossip.Messaging;
+using Gossip.Runtime;
+
+namespace Gossip.Operations;
+
+/// <summary>Asks other members to leave the cluster, and makes this node leave when it is asked and allows that.</summary>
+internal sealed class LeaveRequests
+{
+    /// <summary>The reserved message type number for a request to leave. The request and its reply are empty.</summary>
+    public const int LeaveMessageType = 39;
+
+    private readonly NodeContext _node;
+    private readonly MessagingService _messages;
+    private readonly bool _isAllowed;
+    private readonly Action _beginLeaving;
+
+    /// <param name="node">The node.</param>
+    /// <param name="messages">The node's messaging.</param>
+    /// <param name="isAllowed">Whether other nodes may make this node leave.</param>
+    /// <param name="beginLeaving">Makes this node leave, without waiting for it.</param>
+    public LeaveRequests(NodeContext node, MessagingService messages, bool isAllowed, Action beginLeaving)
+    {
+        (_node, _messages, _isAllowed, _beginLeaving) = (node, messages, isAllowed, beginLeaving);
+        messages.Handlers.Add(LeaveMessageType, MessageVerb.Request, (context, _) => ValueTask.FromResult(HandleRequest(context)));
+    }
+
+    public async Task RequestLeaveAsync(NodeId member, CancellationToken cancellationToken)
+    {
+        if (_node.GetRunningRuntime(nameof(RequestLeaveAsync)).Identity.Instance.Id == member)
+        {
+            Leave(_node.Self);
+            return;
+        }
+
+        // The news of the departure can overtake the reply.
+        var (target, answer) = await _messages.AskAsync(member, LeaveMessageType, MessagePayload.Empty, cancellationToken).ConfigureAwait(false);
+        if (answer.Outcome != SendOutcome.Handled && _node.View.Find(member) is not { State: MemberState.Leaving or MemberState.Left })
+        {
+            throw answer.ToException(target, LeaveMessageType, OperatorRequests.Options.Timeout);
+        }
+    }
+
+    private MessagePayload HandleRequest(MessageContext context)
+    {
+        if (!_isAllowed)
+        {
+            throw new AnswerException(Answer.Refused(
+                "the target lets no other node make it leave. Set its GossipOptions.AllowLeaveRequests, or start an agent with --allow-leave"));
+        }
+
+        // A later version may add terms to the request, which this node would not keep.
+        if (context.Payload.Size != 0)
+        {
+            throw new AnswerException(Answer.Refused("the request is malformed"));
+        }
+
+        Leave(context.Sender);
+        return MessagePayload.Empty;
+    }
+
+    private void Leave(NodeInstance requester)
+    {
+        GossipLog.LeaveRequested(_node.Logger, requester);
+        _beginLeaving();
+    }
+}

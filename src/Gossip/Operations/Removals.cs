@@ -1,0 +1,67 @@
+using Gossip.Messaging;
+using Gossip.Runtime;
+
+namespace Gossip.Operations;
+
+/// <summary>Removes a dead member from all views. A client does not gossip, so it asks the members to do that.</summary>
+internal sealed class Removals
+{
+    /// <summary>The reserved message type number for forgetting a member. The payload is its id, and the reply is one byte: 1 if it was gone.</summary>
+    public const int ForgetMessageType = 38;
+
+    private readonly NodeContext _node;
+    private readonly MessagingService _messages;
+
+    public Removals(NodeContext node, MessagingService messages)
+    {
+        (_node, _messages) = (node, messages);
+        messages.Handlers.Add(ForgetMessageType, MessageVerb.Request, HandleRequestAsync);
+    }
+
+    public async Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken)
+    {
+        _node.GetRunningRuntime(nameof(ForgetAsync));
+        if (_node.SpreadsFacts)
+        {
+            return await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (_node.View.Find(id) is not { IsPresent: false })
+        {
+            return false;
+        }
+
+        var payload = new byte[NodeId.Size];
+        id.Write(payload);
+        var answers = await _messages.AskMembersAsync(_node.View, ForgetMessageType, MessagePayload.FromBytes(payload), cancellationToken)
+            .ConfigureAwait(false);
+        if (!answers.Any(static member => member.Answer.Outcome == SendOutcome.Handled))
+        {
+            throw answers is [var (target, answer), ..]
+                ? answer.ToException(target, ForgetMessageType, OperatorRequests.Options.Timeout)
+                : new MemberUnreachableException("No member can be reached. A client needs one in order to remove a dead member.");
+        }
+
+        if (!answers.Any(static member => member.Answer.Outcome == SendOutcome.Handled && member.Answer.Reply.Encoded.Span is [1]))
+        {
+            return false;
+        }
+
+        await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private Task<bool> ForgetLocallyAsync(NodeId id, CancellationToken cancellationToken) =>
+        _node.Runtime.Pump.CallAsync((engine, now) => engine.Forget(now, id), cancellationToken);
+
+    private async ValueTask<MessagePayload> HandleRequestAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        if (context.Payload.Size != NodeId.Size)
+        {
+            throw new AnswerException(Answer.Refused("the request is malformed"));
+        }
+
+        var isForgotten = await ForgetLocallyAsync(NodeId.Read(context.Payload.Encoded.Span), cancellationToken).ConfigureAwait(false);
+        return MessagePayload.FromBytes(new[] { isForgotten ? (byte)1 : (byte)0 });
+    }
+}
