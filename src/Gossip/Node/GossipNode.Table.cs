@@ -77,7 +77,7 @@ public sealed partial class GossipNode
         var table = await RegisterRecovery.RunAsync(host, timeout, Time, cancellationToken).ConfigureAwait(false);
         try
         {
-            return await Coordination.FindHostAsync(cancellationToken).ConfigureAwait(false) is { } locks
+            return await Coordination.FindHostToRecoverAsync(cancellationToken).ConfigureAwait(false) is { } locks
                 ? new(table, await RegisterRecovery.RunAsync(locks.Agreement, timeout, Time, cancellationToken).ConfigureAwait(false))
                 : new(table, null);
         }

@@ -229,6 +229,29 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     /// <summary>Gets the register's host on this node. Returns null if the register does not exist.</summary>
     public ValueTask<CoordinationHost?> FindHostAsync(CancellationToken cancellationToken) => GetHostAsync(createIfMissing: false, cancellationToken);
 
+    /// <summary>
+    /// Like <see cref="FindHostAsync"/>, but also finds a register whose row is missing in a recovered table, and whose voters are all dead.
+    /// </summary>
+    /// <exception cref="TableRecoveryException">A member has the register, but this node cannot learn its voters.</exception>
+    public async Task<CoordinationHost?> FindHostToRecoverAsync(CancellationToken cancellationToken)
+    {
+        if (await FindHostAsync(cancellationToken).ConfigureAwait(false) is { } host)
+        {
+            return host;
+        }
+
+        var peers = new PeerDirectory(Role.Facts).Read(_node.View);
+        if (peers.FirstOrDefault(static peer => peer is { IsPresent: true, Notice.Lineage.IsNone: false }) is not { Notice.Lineage: var lineage } holder)
+        {
+            return null;
+        }
+
+        var voters = peers.Where(peer => peer.Notice?.Lineage == lineage).Select(static peer => peer.Notice!.Configuration).MaxBy(static last => last?.Epoch)
+            ?? throw new TableRecoveryException(
+                $"this node cannot learn the voters of the {Role.Name}: call {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on {holder}");
+        return await OpenAsync(createIfMissing: false, new RegisterOrigin(lineage, voters), cancellationToken).ConfigureAwait(false);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -260,7 +283,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
         try
         {
-            return await OpenAsync(createIfMissing, cancellationToken).ConfigureAwait(false);
+            return await OpenAsync(createIfMissing, lastKnown: null, cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (_node.Stopped.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
@@ -288,7 +311,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     {
         try
         {
-            await OpenAsync(createIfMissing: false, _node.Stopped).ConfigureAwait(false);
+            await OpenAsync(createIfMissing: false, lastKnown: null, _node.Stopped).ConfigureAwait(false);
         }
         catch (GossipException e)
         {
@@ -331,7 +354,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         Volatile.Write(ref _isSearching, 0);
     }
 
-    private async Task<CoordinationHost?> OpenAsync(bool createIfMissing, CancellationToken cancellationToken)
+    private async Task<CoordinationHost?> OpenAsync(bool createIfMissing, RegisterOrigin? lastKnown, CancellationToken cancellationToken)
     {
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _node.Stopped);
         await Strand.EnterAsync(_openLock, Strand.OfCall, linkedCts.Token).ConfigureAwait(false);
@@ -342,7 +365,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
                 return opened;
             }
 
-            var origin = FindAnnouncedOrigin();
+            var origin = FindAnnouncedOrigin() ?? lastKnown;
             var store = origin is null && HasStoreDirectory ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false) : null;
             if (store is { Recovered: null })
             {
