@@ -19,7 +19,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         Assert.True(result.ExitCode == ExitCode.Success, result.ToString());
         Assert.Contains($"{cluster.Seed} answers", result.Output, StringComparison.Ordinal);
         Assert.Contains("ok       table: All voters", result.Output, StringComparison.Ordinal);
-        Assert.Contains("ok       locks and store: All voters", result.Output, StringComparison.Ordinal);
+        Assert.Contains("ok       lock store: All voters", result.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -128,6 +128,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
 
         Assert.Equal(ExitCode.Failed, result.ExitCode);
         Assert.Matches("PROBLEM  table: There is no majority.*gossip table recover", result.Output);
+        Assert.Matches("PROBLEM  lock store: There is no majority.*gossip table recover", result.Output);
     }
 
     [Fact]

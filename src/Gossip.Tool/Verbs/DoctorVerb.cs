@@ -79,7 +79,7 @@ internal static class DoctorVerb
             yield return finding;
         }
 
-        foreach (var finding in await MajorityCheck.RunAsync(node, expectsTable: options.Table is not null, call.Token))
+        foreach (var finding in await MajorityCheck.RunAsync(call, node, expectsTable: options.Table is not null))
         {
             yield return finding;
         }

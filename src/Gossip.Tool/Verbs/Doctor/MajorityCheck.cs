@@ -1,32 +1,29 @@
 namespace Gossip.Tool;
 
-/// <summary>Checks that the table, and the register of the locks and the store, each have a majority of their voters. Only a read proves that.</summary>
+/// <summary>Checks that the table and the lock store each have a majority of their voters. Only a read proves that.</summary>
 internal static class MajorityCheck
 {
-    private const string Table = "table";
     private const string RecoverCommand = "gossip table recover";
 
+    /// <param name="call">The call.</param>
     /// <param name="node">The tool's node.</param>
     /// <param name="expectsTable">Whether the application's options have a table. Otherwise a cluster without one is fine.</param>
-    /// <param name="cancellationToken">Cancels the reads.</param>
-    public static async Task<IEnumerable<Finding>> RunAsync(GossipNode node, bool expectsTable, CancellationToken cancellationToken)
+    public static async Task<IEnumerable<Finding>> RunAsync(Call call, GossipNode node, bool expectsTable)
     {
         if (!node.View.Members.Any(static member => !member.IsLocal))
         {
             return [];
         }
 
-        if (!expectsTable && !(await node.GetTableStatusAsync(cancellationToken)).IsFounded)
+        if (!expectsTable && !(await node.GetTableStatusAsync(call.Token)).IsFounded)
         {
-            return [new(Table, Verdict.Note, "No member has a table. That is fine unless the cluster needs locks, the store or Orleans.")];
+            return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless the cluster needs locks, the store or Orleans.")];
         }
 
-        var isRead = await Task.WhenAll(
-            SucceedsAsync(async () => await node.Table.ReadAllAsync(cancellationToken)),
-            SucceedsAsync(async () => await node.Locks.FindAsync(nameof(MajorityCheck), cancellationToken)));
-        var status = await node.GetTableStatusAsync(cancellationToken);
-        var table = Describe(Table, status, isRead[0]);
-        return status.Coordination is { } locks ? [table, Describe("locks and store", locks, isRead[1])] : [table];
+        var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
+        var status = await node.GetTableStatusAsync(call.Token);
+        var table = Describe(TableVerb.Table, status, isRead: errors.Table is null);
+        return status.Coordination is { } lockStore ? [table, Describe(TableVerb.LockStore, lockStore, isRead: errors.LockStore is null)] : [table];
     }
 
     private static Finding Describe(string subject, TableStatus status, bool isRead)
@@ -50,20 +47,7 @@ internal static class MajorityCheck
         var advice = status.Diagnosis.Contains(RecoverCommand, StringComparison.Ordinal)
             ? ""
             : $" If a majority of the voters is lost for good, run `{RecoverCommand}`.";
-        var diagnosis = status.Diagnosis.Length > 0 ? status.Diagnosis : "The voters are alive, but did not answer in time. See their logs.";
-        return new(subject, Verdict.Problem, $"There is no majority. {diagnosis}{advice}");
-    }
-
-    private static async Task<bool> SucceedsAsync(Func<Task> read)
-    {
-        try
-        {
-            await read();
-            return true;
-        }
-        catch (Exception e) when (e is TableUnavailableException or TableSupersededException or CoordinationUnavailableException)
-        {
-            return false;
-        }
+        var summary = status.HasQuorum ? "A majority seems alive, but did not answer. See the voters' logs." : "There is no majority.";
+        return new(subject, Verdict.Problem, $"{summary} {status.Diagnosis}".TrimEnd() + advice);
     }
 }
