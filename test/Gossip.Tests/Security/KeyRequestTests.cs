@@ -44,8 +44,11 @@ public sealed class KeyRequestTests
     }
 
     [Fact]
-    public void Key_order_with_another_keys_fingerprint_is_refused() =>
+    public void Key_order_with_another_keys_fingerprint_is_refused()
+    {
+        Ciphers.SkipWithout(GossipCipher.ChaCha20Poly1305);
         Assert.False(KeyRequest.TryRead((Install with { Fingerprint = 7 }).Encode(), out _, out _));
+    }
 
     [Fact]
     public void Key_order_with_an_unknown_cipher_is_refused_with_a_reason()

@@ -106,6 +106,7 @@ public sealed class KeyTextTests
     [InlineData(SealPath.Stream)]
     public void Key_ring_opens_packets_of_each_cipher_it_has_a_key_for(object path)
     {
+        Ciphers.SkipWithout(GossipCipher.ChaCha20Poly1305);
         using var bench = new SealBench((SealPath)path);
         var chacha = "chacha20-poly1305:" + SealBench.Key;
         var plain = SealBench.Packet(Wire.GoldenPackets.A);

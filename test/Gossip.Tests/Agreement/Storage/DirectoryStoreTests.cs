@@ -175,6 +175,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     [Fact]
     public async Task Start_copies_the_log_to_a_new_file()
     {
+        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows does not replace a file that the test holds open.");
         await WriteAsync(3);
         await using var before = new FileStream(Log(), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         var bytes = await File.ReadAllBytesAsync(Log(), TestContext.Current.CancellationToken);
@@ -242,6 +243,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     [InlineData(FailingFsync.ReadOnlyFileSystem)]
     public async Task Failed_fsync_fails_the_write_and_the_retry_uses_new_files(int error)
     {
+        FailingFsync.SkipIfMissing();
         var written = await WriteAsync(3);
         await using (var store = DirectoryStore.Open(_path, Node, StoreId, Values))
         {

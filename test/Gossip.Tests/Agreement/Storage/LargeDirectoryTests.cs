@@ -158,6 +158,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
     [Fact]
     public async Task Start_writes_only_the_list_and_the_last_write_anew()
     {
+        Skipping.Unless(!OperatingSystem.IsWindows(), "Windows does not replace a file that the test holds open.");
         await StartAsync(entries: 200);
         for (var i = 0; i < 30; i++)
         {

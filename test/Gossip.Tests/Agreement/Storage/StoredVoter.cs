@@ -67,7 +67,7 @@ internal sealed class StoredVoter : IAsyncDisposable
 
     public long SizeOf(string pattern) => new DirectoryInfo(Path).EnumerateFiles(pattern).Sum(static file => file.Length);
 
-    public Dictionary<string, byte[]> Read() => Files().Where(static name => name != "lock").ToDictionary(static name => name, name => File.ReadAllBytes(Of(name)));
+    public Dictionary<string, byte[]> Read() => Files().Where(static name => name != "lock").ToDictionary(static name => name, name => ReadShared(Of(name)));
 
     public string Of(string name) => System.IO.Path.Combine(Path, name);
 
@@ -175,5 +175,14 @@ internal sealed class StoredVoter : IAsyncDisposable
                 RunCheckpoint(); // the retry waits for it
             }
         }
+    }
+
+    /// <summary>On Windows, a file that the store has open for writing can be read only by sharing it.</summary>
+    private static byte[] ReadShared(string file)
+    {
+        using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var bytes = new MemoryStream();
+        stream.CopyTo(bytes);
+        return bytes.ToArray();
     }
 }
