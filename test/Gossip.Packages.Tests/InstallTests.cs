@@ -106,7 +106,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     [Fact]
     public async Task Native_and_portable_tool_talk_to_each_other()
     {
-        Skipping.Unless(OperatingSystem.IsLinux() && HasLinker, "This test expects the native package that Linux makes with the linker of clang or gcc.");
+        Skipping.Unless(OperatingSystem.IsLinux() && (File.Exists("/usr/bin/clang") || File.Exists("/usr/bin/gcc")), "This test expects the native package that Linux makes with the linker of clang or gcc.");
         await workshop.WithPackagesAsync();
         var (folder, address) = (workshop.NewFolder(), $"127.0.0.1:{FreePorts.FindConsecutive(1)}");
         await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--version", workshop.Version, "--tool-path", "tools");
