@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Gossip.Tests;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -152,7 +153,7 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
     }
 
     [Fact]
-    public async Task Command_that_ends_by_itself_may_leave_a_service_running()
+    public async Task Command_that_succeeds_may_leave_a_service_running()
     {
         await using var output = await ListenAsync("while [ -e job.sh ] && [ ! -e go ]; do sleep 0.05; done; echo alive");
 
@@ -160,6 +161,84 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
         Write("go", "");
 
         await output.WhenAsync("alive");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Command_that_fails_leaves_no_worker_running(bool isOfAgent)
+    {
+        await using var output = await ListenAsync($"trap '' TERM; echo started >&3; {Work}");
+        using var interrupts = new Interrupts();
+        var runner = new JobRunner(interrupts, TimeSpan.Zero, Token);
+        await using var held = new LockUntil(CancellationToken.None);
+
+        // The worker keeps the standard output open, which an agent reads to its end.
+        var line = $"cd '{_folder.FullName}'; exec 3>pipe 2>/dev/null; sh job.sh & while [ -e job.sh ] && [ ! -e go ]; do sleep 0.05; done; exit 1";
+        var running = RunAsync();
+        await output.WhenAsync("started");
+        Write("go", "");
+
+        Assert.Equal(1, await running.InTime());
+        await output.WaitForExitAsync();
+
+        async Task<int?> RunAsync() => isOfAgent
+            ? (await runner.RunShellAsync(line, default, new Dictionary<string, string>(), Token)).ExitCode
+            : await runner.RunAsync(held, ["/bin/sh", "-c", line], Token);
+    }
+
+    [Fact]
+    public async Task Terminal_does_not_suspend_the_tool_while_its_command_runs()
+    {
+        Skipping.Unless(OperatingSystem.IsLinux(), "It needs GNU env, to undo the signals that the test's caller ignores.");
+
+        // With `set -m` the tool has a group that is not orphaned, so these signals can suspend it. `wait` then returns 128 plus the signal.
+        await using var shell = Start(
+            $"trap 'exit 7' TERM; kill -s TTIN $PPID; kill -s TTOU $PPID; echo tool $PPID; {Work}",
+            ["bash", "-c", "set -m; env --default-signal \"$@\" & wait $!", "bash", .. cluster.CommandLine("lock", "pager", "--", "sh", "job.sh")]);
+        var tool = (await shell.ReadLineAsync())["tool ".Length..];
+
+        await TestProcess.RunAsync(new ProcessStartInfo("/bin/sh", ["-c", $"kill -s TERM {tool}"]));
+
+        Assert.Equal(7, await shell.WaitForExitAsync());
+    }
+
+    [Fact]
+    public void Thread_that_has_ended_does_not_hide_the_children_of_the_others()
+    {
+        Array.ForEach(["1", "2", "3"], thread => _folder.CreateSubdirectory(thread));
+        Write("1/children", "10 11 ");
+        Write("3/children", "12 ");
+
+        Assert.Equal([10, 11, 12], UnixProcess.ChildrenOfThreads(_folder.FullName).Order());
+    }
+
+    [Fact]
+    public async Task Job_is_killed_if_its_supervision_fails()
+    {
+        using var interrupts = new Interrupts();
+        using var job = new UnreadableJob();
+
+        await Assert.ThrowsAsync<IOException>(() => new JobRunner(interrupts, grace: null, Token).SuperviseAsync(job, job.Exit, Token));
+
+        Assert.True(job.IsKilled);
+    }
+
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("leader")]
+    public async Task Verb_says_once_that_it_waits_for_a_table_and_goes_on_waiting(string verb)
+    {
+        await using var nodes = new LocalCluster();
+        var table = new TableOptions { Founding = TableFounding.Never };
+        var seed = LocalCluster.Address(await nodes.AddAsync(new GossipOptions { ClusterName = nodes.Name, BindAddress = LocalCluster.NewAddress(), Table = table }));
+        var tool = new ToolRun([verb, "x", "--cluster", nodes.Name, "--seed", seed, "--timeout", "200ms", "--", .. SystemShell.Command("exit 7", "exit 7")]);
+
+        await tool.HintsAsync("Still waiting for 'x'.");
+        var result = await tool.InterruptAsync();
+
+        Assert.Equal(ExitCode.Interrupted, result.ExitCode);
+        Assert.Contains("table", Assert.Single(result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -190,6 +269,21 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
         SystemShell.SkipOnWindows();
         await TestProcess.RunAsync(new ProcessStartInfo("mkfifo", [Path.Combine(_folder.FullName, "pipe")]));
         return Start(script, ["cat", "pipe"]);
+    }
+
+    private sealed class UnreadableJob : Job
+    {
+        public bool IsKilled { get; private set; }
+
+        public override Task<int> Exit => Task.FromResult(1);
+
+        public override bool IsRunning => throw new IOException("The processes cannot be listed.");
+
+        public override void Signal(PosixSignal signal)
+        {
+        }
+
+        public override void Kill() => IsKilled = true;
     }
 
     private sealed class LockUntil(CancellationToken lost) : GossipLock

@@ -71,6 +71,7 @@ internal static class LeaderVerb
     private static async Task<int> LeadAsync(Call call, GossipLocks locks, string name, string[] program, JobRunner runner)
     {
         int? exitCode = null;
+        await using var notice = new WaitNotice(call, locks, name);
         try
         {
             await locks.LeadAsync(name, RunTermAsync, cancellationToken: call.Token);
@@ -84,6 +85,7 @@ internal static class LeaderVerb
 
         async Task RunTermAsync(GossipLock leadership, CancellationToken termToken)
         {
+            await notice.DisposeAsync();
             var result = await runner.RunAsync(leadership, program, termToken);
             exitCode = termToken.IsCancellationRequested && !call.Token.IsCancellationRequested ? null : result;
             if (exitCode is null)

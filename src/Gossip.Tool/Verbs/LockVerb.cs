@@ -44,7 +44,7 @@ internal static class LockVerb
             }
 
             var options = new LockOptions { Permits = call.Get(permits), Shared = call.Get(shared) };
-            await using var held = await locks.TryAcquireAsync(lockName, call.Get(wait) ?? Timeout.InfiniteTimeSpan, options, call.Token)
+            await using var held = await AcquireAsync(call, locks, lockName, call.Get(wait), options)
                 ?? throw new ToolException(ExitCode.Failed, $"Another node holds the lock '{lockName}'.");
             if (call.Get(command) is { Length: > 0 } program)
             {
@@ -60,6 +60,12 @@ internal static class LockVerb
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellation.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return call.Token.IsCancellationRequested ? ExitCode.Success : throw LockLostError(held);
         }
+    }
+
+    private static async Task<GossipLock?> AcquireAsync(Call call, GossipLocks locks, string name, TimeSpan? wait, LockOptions options)
+    {
+        await using var notice = wait <= call.Timeout ? null : new WaitNotice(call, locks, name); // a short wait ends with the same reason
+        return await locks.TryAcquireAsync(name, wait ?? Timeout.InfiniteTimeSpan, options, call.Token);
     }
 
     private static ToolException LockLostError(GossipLock held) =>

@@ -12,8 +12,6 @@ internal abstract class Job : IDisposable
     /// <summary>As in a shell, the exit code of a program that a signal has ended is this number plus that of the signal.</summary>
     protected const int SignalExitBase = 128;
 
-    private const int HighestSignal = 31;
-
     /// <summary>The exit code of the program.</summary>
     public abstract Task<int> Exit { get; }
 
@@ -45,8 +43,6 @@ internal abstract class Job : IDisposable
             ? new WindowsJob(
                 new("cmd.exe", $"/d /s /c \"{line}\"") { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true }, variables)
             : new UnixJob(["/bin/sh", "-c", line], variables, isPiped: true, static () => true));
-
-    public static bool IsFromSignal(int exitCode) => exitCode is > SignalExitBase and <= SignalExitBase + HighestSignal;
 
     /// <summary>Asks all processes to end.</summary>
     public abstract void Signal(PosixSignal signal);

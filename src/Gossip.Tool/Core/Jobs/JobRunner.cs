@@ -62,7 +62,7 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
             using var job = Job.StartShell(line, variables);
             var reading = ReadAsync(job.Output!);
             _ = WriteAsync(job.Input!, input);
-            var exitCode = await SuperviseAsync(job, Task.WhenAll(job.Exit, reading), stop.Token);
+            var exitCode = await SuperviseAsync(job, reading, stop.Token);
             return (exitCode, await reading.WaitAsync(DefaultGrace, TimeProvider.System, CancellationToken.None)); // a daemon may hold the pipe open
         }
         finally
@@ -77,6 +77,23 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
         while (Volatile.Read(ref _running) > 0)
         {
             await Task.Delay(PollPeriod, TimeProvider.System, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Waits for the end of a job, and returns its exit code. Processes are left running only after exit code 0.</summary>
+    /// <param name="job">The job.</param>
+    /// <param name="finished">What to wait for after exit code 0.</param>
+    /// <param name="stop">Asks the job to end.</param>
+    public async Task<int> SuperviseAsync(Job job, Task finished, CancellationToken stop)
+    {
+        try
+        {
+            return await WaitForEndAsync(job, finished, stop);
+        }
+        catch
+        {
+            job.Kill(); // disposal would let it run on without the lock
+            throw;
         }
     }
 
@@ -102,7 +119,7 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
         }
     }
 
-    private async Task<int> SuperviseAsync(Job job, Task finished, CancellationToken stop)
+    private async Task<int> WaitForEndAsync(Job job, Task finished, CancellationToken stop)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var signals = interrupts.Listen(signal =>
@@ -111,10 +128,14 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
             job.Signal(signal);
         });
         await using var stopping = stop.Register(AskOnce);
-        await Task.WhenAny(finished, asked.Task);
-        if (!asked.Task.IsCompleted && !Job.IsFromSignal(await job.Exit))
+        await Task.WhenAny(job.Exit, asked.Task);
+        if (!asked.Task.IsCompleted && await job.Exit == 0)
         {
-            return await job.Exit; // a command that ends by itself may leave a service running
+            await Task.WhenAny(finished, asked.Task);
+            if (!asked.Task.IsCompleted)
+            {
+                return 0; // a command that succeeds may leave a service running
+            }
         }
 
         // A shell often ends at once while its child still cleans up, so the whole job counts.

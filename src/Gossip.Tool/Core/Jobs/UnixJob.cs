@@ -15,9 +15,6 @@ namespace Gossip.Tool;
 [UnsupportedOSPlatform("windows")]
 internal sealed class UnixJob : Job
 {
-    /// <summary>How long a tool in the background waits before its program may try the terminal again.</summary>
-    private static readonly TimeSpan BackgroundPause = TimeSpan.FromMilliseconds(100);
-
     private readonly Lock _gate = new();
     private readonly HashSet<int> _groups = [];
     private readonly TaskCompletionSource<int> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -25,7 +22,7 @@ internal sealed class UnixJob : Job
 
     /// <summary>An idle process that creates the program's group. The watchdog so knows the group before the program runs.</summary>
     private readonly Watchdog _founder = new();
-    private readonly PosixSignalRegistration _suspension;
+    private readonly TerminalStops _stops = new();
     private readonly Func<bool> _mayResume;
     private readonly int _program;
     private bool _hasEnded;
@@ -38,9 +35,6 @@ internal sealed class UnixJob : Job
         var input = isPiped ? new AnonymousPipeServerStream(PipeDirection.Out) : null;
         var output = isPiped ? new AnonymousPipeServerStream(PipeDirection.In) : null;
         (Input, Output, _mayResume) = (input, output, mayResume);
-
-        // Ctrl+Z would suspend the renewals of the lock, but not the program.
-        _suspension = PosixSignalRegistration.Create(PosixSignal.SIGTSTP, static signal => signal.Cancel = true);
         try
         {
             _groups.Add(_founder.Id);
@@ -95,14 +89,19 @@ internal sealed class UnixJob : Job
     {
         lock (_gate)
         {
-            // Suspended processes do no work and start no others, and their children can still be found.
-            do
+            try
             {
-                Send(Libc.SigStop);
+                // Suspended processes do no work and start no others, and their children can still be found.
+                do
+                {
+                    Send(Libc.SigStop);
+                }
+                while (FindGroups());
             }
-            while (FindGroups());
-
-            Send(Libc.SigKill);
+            finally
+            {
+                Send(Libc.SigKill);
+            }
         }
     }
 
@@ -110,7 +109,7 @@ internal sealed class UnixJob : Job
     {
         _watchdog.Dispose();
         _founder.Dispose();
-        _suspension.Dispose();
+        _stops.Dispose();
         base.Dispose();
     }
 
@@ -200,8 +199,7 @@ internal sealed class UnixJob : Job
         {
             // The tool runs in the background. It suspends itself with the program, so that its shell reports the job and `fg` continues both.
             Send(Libc.SigStop);
-            _ = Libc.Kill(process: 0, signal);
-            Task.Delay(BackgroundPause, TimeProvider.System).Wait();
+            TerminalStops.SuspendTool(signal);
         }
     }
 }

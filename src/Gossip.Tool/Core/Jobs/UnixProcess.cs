@@ -44,7 +44,7 @@ internal static class UnixProcess
         {
             Check(Libc.SetFlags(attributes, Libc.SpawnSetGroup | Libc.SpawnSetDefaultSignals | Libc.SpawnSetSignalMask));
             Check(Libc.SetGroup(attributes, group));
-            Check(Libc.SetDefaultSignals(attributes, Libc.SignalSet(Libc.SigPipe))); // .NET ignores it, and a script's pipes would inherit that
+            Check(Libc.SetDefaultSignals(attributes, Libc.SignalSet(Libc.SigPipe, Libc.SigTtin, Libc.SigTtou))); // or the program would ignore them too
             Check(input is null ? 0 : Libc.AddDuplicate(actions, (int)input.ClientSafePipeHandle.DangerousGetHandle(), to: 0));
             Check(output is null ? 0 : Libc.AddDuplicate(actions, (int)output.ClientSafePipeHandle.DangerousGetHandle(), to: 1));
             lock (Gate)
@@ -93,6 +93,14 @@ internal static class UnixProcess
     public static bool AreZombies(IReadOnlySet<int> groups) => OperatingSystem.IsLinux() && Directory.EnumerateDirectories("/proc").All(folder =>
         !int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var process) || !groups.Contains(Libc.GetGroup(process)) || IsZombie(folder));
 
+    /// <summary>Lists the children of the threads in a <c>task</c> folder of Linux. A thread that ends meanwhile does not hide those of the others.</summary>
+    public static int[] ChildrenOfThreads(string folder) =>
+    [
+        .. ReadOrEmpty(() => Directory.GetDirectories(folder))
+            .SelectMany(static thread => ReadOrEmpty(() => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)))
+            .Select(static child => int.Parse(child, CultureInfo.InvariantCulture)),
+    ];
+
     private static bool IsZombie(string folder)
     {
         try
@@ -115,15 +123,18 @@ internal static class UnixProcess
             return [.. children.TakeWhile(static child => child > 0)];
         }
 
+        return ChildrenOfThreads(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/task"));
+    }
+
+    private static string[] ReadOrEmpty(Func<string[]> read)
+    {
         try
         {
-            return [.. Directory.GetDirectories(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/task"))
-                .SelectMany(static thread => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
-                .Select(static child => int.Parse(child, CultureInfo.InvariantCulture))];
+            return read();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return []; // the process has ended, or belongs to another user
+            return []; // the process or thread has ended, or belongs to another user
         }
     }
 
