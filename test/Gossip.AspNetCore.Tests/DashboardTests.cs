@@ -121,6 +121,10 @@ public sealed class DashboardTests
 
         Assert.Equal(HttpStatusCode.NotFound, await ForgetAsync(reading, "X-Gossip-Dashboard"));
         Assert.Equal(HttpStatusCode.BadRequest, await ForgetAsync(changing, "X-Other"));
+        var viewer = await cluster.AddAsync("viewer", static options => options.Client = true, Cancel);
+        await cluster.UntilAsync(() => viewer.View.Find(cluster.IdOf("b"))?.State == MemberState.Dead, cancellationToken: Cancel);
+        await using var onClient = await StartAsync(viewer, static options => options.AllowChanges = true);
+        Assert.Equal(HttpStatusCode.Forbidden, await ForgetAsync(onClient, "X-Gossip-Dashboard")); // "a" lacks AllowUpdates
         Assert.NotNull(cluster["a"].View.Find(cluster.IdOf("b")));
         Assert.Equal(HttpStatusCode.NoContent, await ForgetAsync(changing, "X-Gossip-Dashboard"));
         Assert.Equal(HttpStatusCode.Conflict, await ForgetAsync(changing, "X-Gossip-Dashboard", "a")); // alive

@@ -124,7 +124,8 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         await broken.KillFirstAsync();
         await broken.Second.WaitForViewAsync(view => view.Find(lost)!.State == MemberState.Dead, Token).InTime();
 
-        var result = await new ToolRun(["doctor", "-s", LocalCluster.Address(broken.Second), "-c", broken.Name, "--timeout", "1s"]).EndAsync();
+        var result = await ToolCluster.RunUntilAsync(
+            "lock store: There is no majority", "doctor", "-s", LocalCluster.Address(broken.Second), "-c", broken.Name, "--timeout", "1s");
 
         Assert.Equal(ExitCode.Failed, result.ExitCode);
         Assert.Matches("PROBLEM  table: There is no majority.*gossip table recover", result.Output);

@@ -18,9 +18,13 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
     [Fact]
     public async Task Agent_that_allows_it_leaves_and_ends_and_is_then_forgotten()
     {
+        await using var consenting = await GossipNode.StartAsync(
+            new GossipOptions { ClusterName = cluster.Name, BindAddress = "127.0.0.1:0", Seeds = { cluster.Seed }, AllowUpdates = true }, cancellationToken: Token).InTime();
+        await cluster.First.WaitForViewAsync(view => view.Find(consenting.Id) is not null, Token).InTime();
         var agent = cluster.Start("agent", "--option", "BindAddress=127.0.0.1:0", "--tag", "agent", "--allow-leave");
         await agent.ShowsAsync("runs at");
         var member = (await cluster.First.WaitForViewAsync(static view => view.WithTag("agent").Any(), Token).InTime()).WithTag("agent").Single();
+        await consenting.WaitForViewAsync(view => view.Find(member.Id) is not null, Token).InTime();
 
         var refused = await cluster.RunAsync("leave", cluster.Second.View.Local.Name);
         Assert.True(refused.ExitCode == ExitCode.Failed && refused.Error.Contains("AllowLeaveRequests", StringComparison.Ordinal), refused.ToString());
@@ -29,6 +33,7 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
         Assert.Equal($"{member.Id}", (await cluster.ReadAsync("leave", $"{member.Id}")).GetProperty("node").GetString());
         Assert.Equal(ExitCode.Success, (await agent.EndAsync()).ExitCode);
         await cluster.First.WaitForViewAsync(view => !view.Find(member.Id)!.IsPresent, Token).InTime();
+        await consenting.WaitForViewAsync(view => view.Find(member.Id) is { IsPresent: false }, Token).InTime();
         Assert.Equal($"{member.Id}", (await cluster.ReadAsync("forget", $"{member.Id}")).GetProperty("node").GetString());
         await Awaiting.UntilAsync(() => cluster.First.View.Find(member.Id) is null && cluster.Second.View.Find(member.Id) is null);
     }

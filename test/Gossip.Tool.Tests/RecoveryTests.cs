@@ -63,7 +63,7 @@ public sealed class RecoveryTests
         Assert.Contains("did not answer", explanation.Output, StringComparison.Ordinal); // as the other member saw it
         Assert.Equal(ExitCode.Unavailable, (await new ToolRun(["table", "rows", "--timeout", "1s", .. place]).EndAsync()).ExitCode);
 
-        var status = await new ToolRun(["table", "status", "--timeout", "1s", .. place]).EndAsync();
+        var status = await ToolCluster.RunUntilAsync("The table has no majority", ["table", "status", "--timeout", "1s", .. place]);
         Assert.True(status.ExitCode == ExitCode.Unavailable, status.ToString());
         Assert.StartsWith("There is no majority.", status.Output, StringComparison.Ordinal);
 
@@ -92,10 +92,9 @@ public sealed class RecoveryTests
         var table = await cluster.Second.TableRecovery.RecoverAsync(Token).InTime();
         string[] place = ["--cluster", cluster.Name, "--seed", cluster.Second.View.Local.Address.ToString()];
 
-        var status = await new ToolRun(["table", "status", "--timeout", "2s", .. place]).EndAsync();
+        var status = await ToolCluster.RunUntilAsync("The lock store has no majority", ["table", "status", "--timeout", "2s", .. place]);
         Assert.True(status.ExitCode == ExitCode.Unavailable, status.ToString());
         Assert.StartsWith("There is no majority.", status.Output, StringComparison.Ordinal);
-        Assert.Contains("The lock store has no majority", status.Output, StringComparison.Ordinal);
         Assert.Contains("`gossip table recover`", status.Output, StringComparison.Ordinal);
 
         var recovered = await new ToolRun(["table", "recover", "--yes", "--json", "--timeout", "1m", .. place]).EndAsync();
@@ -106,6 +105,23 @@ public sealed class RecoveryTests
 
         var survey = await new ToolRun(["table", "recover", "--timeout", "1m", .. place]).EndAsync();
         Assert.Contains("lock store", survey.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Recovered_table_is_reported_and_handed_over_if_the_lock_store_fails()
+    {
+        await using var cluster = new ToolCluster();
+        await cluster.InitializeAsync();
+        await cluster.First.TableOrNull!.Client.GetOrAddHiddenRowAsync(new byte[] { 0xFF }, Token); // a lock store that this version cannot read
+        await cluster.Second.Table.ReadAllAsync(Token);
+        await cluster.KillFirstAsync();
+
+        var result = await new ToolRun(["table", "recover", "--yes", "--timeout", "1m", "--cluster", cluster.Name, "--seed", $"{cluster.Second.View.Local.Address}"]).EndAsync();
+
+        Assert.True(result.ExitCode == ExitCode.Failed, result.ToString());
+        Assert.Contains("were not recovered: This node cannot read the lock store", result.Error, StringComparison.Ordinal);
+        await cluster.Second.Table.ReadAllAsync(Token);
+        Assert.StartsWith($"The table continues as {(await cluster.Second.GetTableStatusAsync(Token)).Incarnation}.", result.Output, StringComparison.Ordinal);
     }
 
     /// <summary>Writes to the store, and waits until the second node has its copy.</summary>

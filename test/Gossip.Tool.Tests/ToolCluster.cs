@@ -31,6 +31,14 @@ public sealed class ToolCluster : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
+    /// <summary>Repeats a verb with a short timeout until it shows a text. On a busy machine, the tool's new node may learn too little in that time.</summary>
+    internal static async Task<ToolResult> RunUntilAsync(string text, params string[] arguments)
+    {
+        ToolResult result = null!;
+        await Awaiting.UntilAsync(async () => (result = await new ToolRun(arguments).EndAsync()).Output.Contains(text, StringComparison.Ordinal));
+        return result;
+    }
+
     /// <summary>Ends the first node, the only voter, as a crash would.</summary>
     internal Task KillFirstAsync() => _cluster.KillAsync(First);
 

@@ -79,8 +79,15 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
             return;
         }
 
-        var isForgotten = await node.ForgetAsync(id, context.RequestAborted).ConfigureAwait(false);
-        context.Response.StatusCode = isForgotten ? StatusCodes.Status204NoContent : StatusCodes.Status409Conflict;
+        try
+        {
+            var isForgotten = await node.ForgetAsync(id, context.RequestAborted).ConfigureAwait(false);
+            context.Response.StatusCode = isForgotten ? StatusCodes.Status204NoContent : StatusCodes.Status409Conflict;
+        }
+        catch (RequestRefusedException)
+        {
+            context.Response.StatusCode = StatusCodes.Status403Forbidden; // this node is a client, and no member has AllowUpdates
+        }
     }
 
     /// <summary>

@@ -21,7 +21,7 @@ internal sealed class AgentVerb
     private readonly Option<string[]> _tags = new("--tag") { Description = "A tag of the agent", HelpName = "TAG" };
     private readonly Option<string[]> _meta = new("--meta") { Description = "Metadata of the agent", HelpName = "KEY=VALUE" };
     private readonly Option<bool> _allowChanges =
-        new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata with `gossip tags` and `gossip meta`" };
+        new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata, and remove dead members with `gossip forget`" };
     private readonly Option<bool> _allowLeave = new("--allow-leave") { Description = "Let other nodes end the agent with `gossip leave`" };
     private readonly Option<bool> _raw = new("--raw") { Description = "Keep the line end of a reply that is a single line of text" };
     private readonly Option<TimeSpan?> _grace = JobRunner.GraceOption();

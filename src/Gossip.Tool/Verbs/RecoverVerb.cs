@@ -74,9 +74,19 @@ internal static class RecoverVerb
             await OpenLockStoreAsync(call, node);
         }
 
-        var (table, lockStore) = isLocksOnly
-            ? new RecoveryResult(null, await RetryAsync(call, () => node.CoordinationRecovery.RecoverAsync(call.Token)))
-            : await node.RecoverAsync(call.Token);
+        TableSuccession? table, lockStore;
+        string? failure = null;
+        try
+        {
+            (table, lockStore) = isLocksOnly
+                ? new RecoveryResult(null, await RetryAsync(call, () => node.CoordinationRecovery.RecoverAsync(call.Token)))
+                : await node.RecoverAsync(call.Token);
+        }
+        catch (TableRecoveryException e) when (e.Table is not null)
+        {
+            (table, lockStore, failure) = (e.Table, null, e.Message);
+        }
+
         if (table is null && lockStore is null)
         {
             throw new ToolException(ExitCode.Failed, "Nothing was recovered: a majority of the voters answers, so there is nothing to recover.");
@@ -95,9 +105,13 @@ internal static class RecoverVerb
         await node.StopAsync(call.Token);
         await using var witness = call.OwnNodes.CreateForShellCommand(ownTimeout: null);
         var errors = await TableVerb.ProbeAsync(call, await witness.GetConnectedNodeAsync(call.Token), isLocksOnly);
-        return (errors.Table ?? errors.LockStore) is { } error
-            ? throw new ToolException(ExitCode.Unavailable, $"No member has taken over the votes of the tool's node. Start a node that may vote. {error}")
-            : ExitCode.Success;
+        if ((errors.Table ?? (failure is null ? errors.LockStore : null)) is { } error)
+        {
+            throw new ToolException(
+                ExitCode.Unavailable, $"No member has taken over the votes of the tool's node. Start a node that may vote. {error} {failure}".TrimEnd());
+        }
+
+        return failure is null ? ExitCode.Success : throw new ToolException(ExitCode.Failed, failure);
     }
 
     /// <summary>Makes the node find the lock store. A read does that, if gossip does not show a voter.</summary>

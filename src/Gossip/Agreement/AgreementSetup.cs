@@ -48,6 +48,9 @@ internal sealed record AgreementSetup
     /// </summary>
     public Func<Configuration?>? PreferredVoters { get; init; }
 
+    /// <summary>Whether a member that announces nothing about the register still has an acceptor's store, and is going to open it.</summary>
+    public Func<AcceptorId, bool>? HasStore { get; init; }
+
     /// <summary>Whether the store outlives the process.</summary>
     public bool IsDurable { get; init; }
 

@@ -21,7 +21,9 @@ public sealed partial class GossipNode
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>True if the member was known and was either dead or had left.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
-    /// <exception cref="RequestException">This node is a client, which must ask the members, and none of them answered or supports that.</exception>
+    /// <exception cref="RequestException">
+    /// This node is a client, which must ask the members, and none of them answered, or none has <see cref="GossipOptions.AllowUpdates"/>.
+    /// </exception>
     public Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken = default) => _removals.ForgetAsync(id, cancellationToken);
 
     /// <inheritdoc/>

@@ -63,7 +63,10 @@ public sealed partial class GossipNode
     /// </remarks>
     /// <param name="cancellationToken">Cancels the wait. A successor may still be created.</param>
     /// <returns>The successors.</returns>
-    /// <exception cref="TableRecoveryException">This node does not vote, no member has a copy, or the cluster is about to recover by itself.</exception>
+    /// <exception cref="TableRecoveryException">
+    /// This node does not vote, no member has a copy, voters are still opening their data, or the cluster is about to recover by itself. Also thrown for
+    /// any failure after the table was recovered; see <see cref="TableRecoveryException.Table"/>.
+    /// </exception>
     /// <exception cref="TableSupersededException">Other members already use a successor of this node's table.</exception>
     /// <exception cref="CoordinationUnavailableException">Other members already use a successor of this node's lock store.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
@@ -81,9 +84,9 @@ public sealed partial class GossipNode
                 ? new(table, await RegisterRecovery.RunAsync(locks.Agreement, timeout, Time, cancellationToken).ConfigureAwait(false))
                 : new(table, null);
         }
-        catch (TableRecoveryException e) when (table is not null)
+        catch (Exception e) when (table is not null && e is not OperationCanceledException)
         {
-            throw new TableRecoveryException(e.Reason, table);
+            throw new TableRecoveryException(table, e);
         }
     }
 

@@ -70,7 +70,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         _activities = new Activities(_context, Messages.Service, options.Profile);
         _updates = new RemoteUpdates(_context, Messages.Service);
         _updates.Serve(options.AllowUpdates, options.MaxMetadataBytes);
-        _removals = new Removals(_context, Messages.Service);
+        _removals = new Removals(_context, Messages.Service, options.AllowUpdates);
         _leaveRequests = new LeaveRequests(_context, Messages.Service, options.AllowLeaveRequests, BeginRequestedLeave);
     }
 

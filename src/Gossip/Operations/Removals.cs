@@ -11,10 +11,11 @@ internal sealed class Removals
 
     private readonly NodeContext _node;
     private readonly MessagingService _messages;
+    private readonly bool _isAllowed;
 
-    public Removals(NodeContext node, MessagingService messages)
+    public Removals(NodeContext node, MessagingService messages, bool isAllowed)
     {
-        (_node, _messages) = (node, messages);
+        (_node, _messages, _isAllowed) = (node, messages, isAllowed);
         messages.Handlers.Add(ForgetMessageType, MessageVerb.Request, HandleRequestAsync);
     }
 
@@ -37,7 +38,8 @@ internal sealed class Removals
             .ConfigureAwait(false);
         if (!answers.Any(static member => member.Answer.Outcome == SendOutcome.Handled))
         {
-            throw answers is [var (target, answer), ..]
+            // A refusal comes first, because it names the remedy.
+            throw answers.OrderBy(static member => member.Answer.Outcome != SendOutcome.Refused).ToList() is [var (target, answer), ..]
                 ? answer.ToException(target, ForgetMessageType, OperatorRequests.Options.Timeout)
                 : new MemberUnreachableException("No member can be reached. A client needs one in order to remove a dead member.");
         }
@@ -56,6 +58,12 @@ internal sealed class Removals
 
     private async ValueTask<MessagePayload> HandleRequestAsync(MessageContext context, CancellationToken cancellationToken)
     {
+        if (!_isAllowed)
+        {
+            throw new AnswerException(Answer.Refused(
+                "the member lets no other node remove dead members. Set GossipOptions.AllowUpdates on one member, or run `gossip agent --allow-changes`"));
+        }
+
         if (context.Payload.Size != NodeId.Size)
         {
             throw new AnswerException(Answer.Refused("the request is malformed"));

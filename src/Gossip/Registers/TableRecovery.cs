@@ -111,10 +111,16 @@ public sealed class TableRecoveryException : GossipException
     public TableRecoveryException(string reason)
         : base($"Nothing was recovered: {reason}.") => Reason = reason;
 
-    internal TableRecoveryException(string reason, TableSuccession table)
-        : base($"The table continues as {table.Successor}, but the locks and the store were not recovered: {reason}.") => Reason = reason;
+    internal TableRecoveryException(TableSuccession table, Exception cause)
+        : base($"The table continues as {table.Successor}, but the locks and the store were not recovered: {ReasonOf(cause)}.", cause) =>
+        (Table, Reason) = (table, ReasonOf(cause));
 
-    internal string Reason { get; }
+    /// <summary>The table's successor, if <see cref="GossipNode.RecoverAsync"/> created one before it failed for the lock store. Otherwise null.</summary>
+    public TableSuccession? Table { get; }
+
+    private string Reason { get; }
+
+    private static string ReasonOf(Exception cause) => (cause as TableRecoveryException)?.Reason ?? cause.Message.TrimEnd('.');
 }
 
 /// <summary>

@@ -23,7 +23,8 @@ public sealed class OperatorRequestTests
     [Fact]
     public async Task Client_removes_a_dead_member_from_all_views_but_no_live_one()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c"], static options => options.Table = null, cancellationToken: Token);
+        await using var cluster = await GossipTestCluster.StartAsync(
+            ["a", "b", "c"], static options => (options.Table, options.AllowUpdates) = (null, options.NodeId == "a"), cancellationToken: Token);
         var (client, dead) = (await AddClientAsync(cluster, "tool"), cluster.IdOf("c"));
         var id = new byte[NodeId.Size];
         dead.Write(id);
@@ -34,7 +35,22 @@ public sealed class OperatorRequestTests
         await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
 
         Assert.True(await cluster.RunAsync(client.ForgetAsync(dead, Token), Token));
-        await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead) is null), TimeSpan.FromSeconds(1), Token);
+        await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead) is null), cancellationToken: Token);
+    }
+
+    [Fact]
+    public async Task Without_AllowUpdates_only_a_member_itself_removes_a_dead_one()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options => options.Table = null, cancellationToken: Token);
+        var (client, dead) = (await AddClientAsync(cluster, "tool"), cluster.IdOf("b"));
+        await cluster.KillAsync("b");
+        await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
+
+        var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.RunAsync(client.ForgetAsync(dead, Token), Token));
+
+        Assert.Contains(nameof(GossipOptions.AllowUpdates), refusal.Message, StringComparison.Ordinal);
+        Assert.All(cluster.Nodes.Values, node => Assert.NotNull(node.View.Find(dead)));
+        Assert.True(await cluster.RunAsync(cluster["a"].ForgetAsync(dead, Token), Token));
     }
 
     [Fact]
@@ -91,7 +107,7 @@ public sealed class OperatorRequestTests
 
         var former = await cluster.RunAsync(client.Locks.RequestHandOverAsync(Election, cluster.IdOf("c"), Token), Token);
         await cluster.UntilAsync(() => steps.Count == 3, cancellationToken: Token);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1), Token);
+        await UntilCandidatesAsync(cluster, 3);
         await cluster.RunAsync(cluster["c"].Locks.RequestHandOverAsync(Election, first.Id, Token), Token);
         await cluster.UntilAsync(() => steps.Count == 5, cancellationToken: Token);
 
@@ -153,6 +169,7 @@ public sealed class OperatorRequestTests
     /// <summary>Makes a node a candidate whose work needs half a second to end, and waits until the voters have its request.</summary>
     private static async Task LeadAsync(GossipTestCluster cluster, GossipNode node, string name, ConcurrentQueue<string> steps)
     {
+        var before = await CountCandidatesAsync(cluster);
         _ = node.Locks.LeadAsync(
             Election,
             async (_, end) =>
@@ -164,6 +181,18 @@ public sealed class OperatorRequestTests
             },
             Token);
         await cluster.UntilAsync(() => !steps.IsEmpty, cancellationToken: Token);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2), Token);
+        await UntilCandidatesAsync(cluster, before + 1);
     }
+
+    private static async Task UntilCandidatesAsync(GossipTestCluster cluster, int count)
+    {
+        while (await CountCandidatesAsync(cluster) < count)
+        {
+            await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(100), Token);
+        }
+    }
+
+    /// <summary>Counts the leader and those that wait.</summary>
+    private static async Task<int> CountCandidatesAsync(GossipTestCluster cluster) =>
+        (await cluster.RunAsync(cluster["a"].Coordination.ReadAsync(Token).AsTask(), Token)).FindLock(Election)?.Waiting.Count + 1 ?? 0;
 }

@@ -39,8 +39,10 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
     /// its offer to vote. It does so when it is leaving, when its store has failed, or when it votes for a register that replaces this one.
     /// </summary>
     public static bool IsQuorate(Configuration configuration, Lineage lineage, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
-        configuration.Acceptors.Count(voter => voter == self
-            || (peers.TryGetValue(voter.Node, out var peer) && peer is { IsPresent: true, Notice: { OffersVote: true } notice } && notice.Store == voter.Store
-                && notice.Lineage.Incarnation == lineage.Incarnation))
-        >= configuration.Majority;
+        configuration.Acceptors.Count(voter => voter == self || Serves(voter, lineage, peers)) >= configuration.Majority;
+
+    /// <summary>Whether an acceptor of another node is present and votes in the register of <paramref name="lineage"/>.</summary>
+    public static bool Serves(AcceptorId voter, Lineage lineage, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+        peers.TryGetValue(voter.Node, out var peer) && peer is { IsPresent: true, Notice: { OffersVote: true } notice } && notice.Store == voter.Store
+        && notice.Lineage.Incarnation == lineage.Incarnation;
 }

@@ -241,7 +241,8 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         }
 
         var peers = new PeerDirectory(Role.Facts).Read(_node.View);
-        if (peers.FirstOrDefault(static peer => peer is { IsPresent: true, Notice.Lineage.IsNone: false }) is not { Notice.Lineage: var lineage } holder)
+        if (peers.Where(static peer => peer is { IsPresent: true, Notice.Lineage.IsNone: false }).MaxBy(static peer => peer.Notice!.Lineage.Ordinal)
+            is not { Notice.Lineage: var lineage } holder)
         {
             return null;
         }
@@ -391,6 +392,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
                 Name = Role.Name,
                 Origin = origin,
                 PreferredVoters = () => _table.Agreement.Voters,
+                HasStore = HasStore,
             };
             var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
             Volatile.Write(ref _host, host);
@@ -441,6 +443,13 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
         return store;
     }
+
+    /// <summary>
+    /// Whether a member may vote and still has the data directory of an acceptor. Its store for the table shows that, because it is opened first and has the
+    /// same id (see <see cref="OpenStoreAsync"/>).
+    /// </summary>
+    private bool HasStore(AcceptorId acceptor) => new PeerDirectory(_table.Agreement.Role.Facts).Read(_node.View)
+        .Any(peer => peer.Id == acceptor.Node && peer.Notice is { OffersVote: true } notice && notice.Store == acceptor.Store);
 
     /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
     private RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Facts).Read(_node.View)

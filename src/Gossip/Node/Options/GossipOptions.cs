@@ -205,9 +205,9 @@ public class GossipOptions
 
     /// <summary>
     /// Whether other nodes may change this node's tags and metadata by using
-    /// <see cref="GossipNode.UpdateAsync(NodeId, Action{NodeUpdate}, CancellationToken)"/> or the <c>gossip</c> command-line tool, and make it hand over
-    /// its leaderships with <see cref="IGossipLocks.RequestHandOverAsync"/>. If true, every member and client can make such changes. Use
-    /// <see cref="EncryptionKeys"/> to restrict which nodes can connect. Default: false.
+    /// <see cref="GossipNode.UpdateAsync(NodeId, Action{NodeUpdate}, CancellationToken)"/> or the <c>gossip</c> command-line tool, make it hand over
+    /// its leaderships with <see cref="IGossipLocks.RequestHandOverAsync"/>, and make it remove a dead member with <see cref="GossipNode.ForgetAsync"/>.
+    /// If true, every member and client can make such changes. Use <see cref="EncryptionKeys"/> to restrict which nodes can connect. Default: false.
     /// </summary>
     public bool AllowUpdates { get; set; }
 

@@ -1,4 +1,8 @@
+using Gossip.Agreement;
+using Gossip.Coordination;
 using Gossip.Hosting;
+using Gossip.Registers;
+using Gossip.Tables;
 using Gossip.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
@@ -61,13 +65,69 @@ public sealed class BothRegistersTests
         await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(cluster["observer"].RecoverAsync(Token), Token));
     }
 
+    [Fact]
+    public async Task Voter_that_is_opening_the_lock_store_blocks_its_recovery_unless_its_directory_is_new()
+    {
+        await using var cluster = await LoseMajorityAsync();
+        var (survivor, store) = (cluster["a"], cluster["b"].Coordination.Host!.Agreement.Setup.Acceptor.Store);
+        await cluster.KillAsync("b");
+        await cluster.KillAsync("c");
+        await cluster.UntilAsync(() => !survivor.View.Find(cluster.IdOf("c"))!.IsPresent, cancellationToken: Token);
+        cluster.Heal();
+
+        // A voter that replays its lock store announces only its store for the table.
+        await cluster.AddAsync("b", static options => options.Table = null, Token);
+        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { Store = store, OffersVote = true, IsDurable = true });
+        await UntilEngineAsync(cluster, engine => engine.Peers.GetValueOrDefault(cluster.IdOf("b")) is { IsPresent: true, Notice: null });
+        var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token));
+        Assert.Contains("is still opening the lock store", refusal.Message, StringComparison.Ordinal);
+
+        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { Store = Guid.NewGuid(), OffersVote = true, IsDurable = true });
+        Assert.Equal(1, (await cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token)).Ordinal);
+    }
+
+    [Fact]
+    public async Task Recovery_looks_for_the_latest_lock_store_that_members_announce()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        var ordinal = 0;
+        foreach (var name in new[] { "b", "c", "b" })
+        {
+            var notice = new AgreementNotice { Store = Guid.NewGuid(), Lineage = new Lineage(Guid.NewGuid(), Guid.NewGuid(), ++ordinal) };
+            await AnnounceAsync(cluster, name, NodeCoordination.Role, notice);
+
+            var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(cluster["a"].RecoverAsync(Token), Token));
+            Assert.Contains($"{cluster[name].View.Local.Endpoint}", refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    /// <summary>Announces a notice in a node's name, and waits until "a" has it.</summary>
+    private static async Task AnnounceAsync(GossipTestCluster cluster, string name, RegisterRole role, AgreementNotice notice)
+    {
+        await cluster.RunAsync(cluster[name].Context.AnnounceAsync(role.Facts.Notice, notice.Encode(), Token), Token);
+        await cluster.UntilAsync(
+            () => new PeerDirectory(role.Facts).Read(cluster["a"].View)
+                .Any(peer => peer.IsPresent && peer.Notice is { } read && (read.Store, read.Lineage) == (notice.Store, notice.Lineage)),
+            cancellationToken: Token);
+    }
+
+    /// <summary>Waits for a state of the lock store's engine on "a".</summary>
+    private static async Task UntilEngineAsync(GossipTestCluster cluster, Func<AgreementEngine, bool> condition)
+    {
+        while (!await cluster.RunAsync(cluster["a"].Coordination.Host!.Agreement.Pump.InvokeAsync((engine, _) => condition(engine), Token), Token))
+        {
+            await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(100), Token);
+        }
+    }
+
     private static async Task<GossipTestCluster> LoseMajorityAsync()
     {
         var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
         await cluster.AddAsync("observer", static options => options.Table!.Votes = false, Token);
-        await cluster.RunAsync(cluster["a"].Store.SetAsync("color", "blue", Token), Token);
+        var entry = await cluster.RunAsync(cluster["a"].Store.SetAsync("color", "blue", Token), Token);
         await UntilAsync(cluster, cluster["observer"], static status => status is { IsAvailable: true, Voters.Length: 3, Coordination.Voters.Length: 3 });
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2), Token); // until all voters have the write
+        await UntilAsync(cluster, cluster["a"], static status => status.Coordination?.Voters.All(static voter => voter.State == TableVoterState.Serving) == true);
+        await UntilEngineAsync(cluster, engine => engine.Acceptor.Value?.State.Height >= entry!.Version);
         cluster.Cut(["b", "c"]);
         await UntilAsync(cluster, cluster["a"], static status => status is { HasQuorum: false, Coordination.HasQuorum: false });
         return cluster;
