@@ -93,6 +93,7 @@ public class WireDocumentTests
             ("JoinRequest", JoinBody(MessageKind.JoinRequest)),
             ("JoinReply", JoinBody(MessageKind.JoinReply)),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
+            ("HandOverRequest", WireEncoding.Encode(new HandOverRequest("a", node, 1, node), HandOverRequest.Write)),
             .. Messaging.ClientFanOutTests.Samples(),
             .. LargeStoreBodies(node),
         ];
