@@ -11,6 +11,7 @@ namespace Gossip;
 public sealed class ClusterView
 {
     private ILookup<string, ClusterMember>? _byName;
+    private ImmutableDictionary<string, KeyOwners> _owners = ImmutableDictionary<string, KeyOwners>.Empty;
 
     /// <summary>Creates a view from members in any order, for a test. The member with <see cref="ClusterMember.IsLocal"/> is <see cref="Local"/>.</summary>
     public ClusterView(params IEnumerable<ClusterMember> members)
@@ -109,6 +110,19 @@ public sealed class ClusterView
     /// <exception cref="ArgumentNullException"><paramref name="key"/> is null. Thrown when the result is enumerated.</exception>
     public IEnumerable<ClusterMember> WithMetadata(string key, MetadataValue value) =>
         Present.Where(member => member.Metadata.TryGetValue(key, out var found) && found.Equals(value));
+
+    /// <summary>Shares keys among the members that are alive or suspected, including this node. A member that is leaving owns no key.</summary>
+    /// <param name="tag">Only members with this tag own keys; case-sensitive. Default: all members.</param>
+    /// <returns>The owners in this view.</returns>
+    /// <exception cref="ArgumentException"><paramref name="tag"/> is empty.</exception>
+    public KeyOwners GetOwners(string? tag = null) => tag is ""
+        ? throw new ArgumentException("A tag cannot be empty. Pass null for all members.", nameof(tag))
+        : ImmutableInterlocked.GetOrAdd(
+            ref _owners,
+            tag ?? "",
+            static (tag, members) => new KeyOwners(
+                members.Where(member => member.State is MemberState.Alive or MemberState.Suspect && (tag.Length == 0 || member.HasTag(tag)))),
+            Members);
 
     /// <summary>Looks up a name for <see cref="Primitives.NodeNames"/>.</summary>
     internal (string Name, ulong Generation)? FindName(NodeId id) =>

@@ -1,0 +1,37 @@
+namespace Gossip.Caching;
+
+/// <summary>A node's reply, or why there is none.</summary>
+internal readonly record struct Reply(ReadOnlyMemory<byte> Bytes, GossipException? Error);
+
+/// <summary>Sends the cache's requests to other nodes.</summary>
+internal sealed class CacheLink(IGossipMessaging messages, TimeSpan timeout, TimeProvider time)
+{
+    /// <summary>Nodes enter a round within milliseconds of each other.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    private readonly RequestOptions _options = new() { Timeout = timeout };
+
+    /// <summary>A reply from another round counts as an error.</summary>
+    public async Task<Reply> AskAsync(ClusterMember member, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var reply = await messages.RequestAsync(member.Id, WireWriter.MessageType, MessagePayload.FromBytes(request), _options, cancellationToken)
+                .ConfigureAwait(false);
+            return (Outcome)new WireReader(reply.Encoded).Number() == Outcome.OtherRound
+                ? new(default, new GossipCacheException($"{member.Name} sees other members than this node."))
+                : new(reply.Encoded, null);
+        }
+        catch (GossipException e)
+        {
+            return new(default, e);
+        }
+        catch (InvalidDataException e)
+        {
+            return new(default, new GossipCacheException($"{member.Name}: {e.Message}", e));
+        }
+    }
+
+    /// <summary>Waits before the next attempt.</summary>
+    public Task PauseAsync(CancellationToken cancellationToken) => Task.Delay(Pause, time, cancellationToken);
+}

@@ -1,0 +1,58 @@
+namespace Gossip.Caching;
+
+/// <summary>An item in the memory of this node. One without a value records a recent removal. Guarded by the lock of <see cref="EntryTable"/>.</summary>
+internal sealed class CacheEntry
+{
+    /// <summary>This object, its node in the list, its place in the dictionary, and the headers of its key and its message. A test measures it.</summary>
+    private const int Overhead = 420;
+
+    /// <summary>The header of a tag's text, and the entry's place in the tag's set, which may be the tag's alone.</summary>
+    private const int TagOverhead = 320;
+
+    /// <summary>Other owners hear of a read when this part of the sliding expiration has passed.</summary>
+    private const int TouchesPerWindow = 10;
+
+    private readonly CacheItem _item;
+    private readonly TimeSpan _created;
+    private TimeSpan _used;
+    private TimeSpan _shared;
+
+    public CacheEntry(in CacheItem item, TimeSpan now)
+    {
+        (_item, _created, _used, _shared) = (item, now, now - item.Idle, now - item.Idle);
+        Node = new(this);
+    }
+
+    public string Key => _item.Key;
+
+    public string[] Tags => _item.Tags;
+
+    public long Stamp => _item.Stamp;
+
+    public bool HasValue => _item.Value is not null;
+
+    /// <summary>The position in the <see cref="WriteJournal"/> of the last write of this key on this node, or 0.</summary>
+    public long Position { get; init; }
+
+    /// <summary>Whether this is a local copy of <c>HybridCache</c>, which is never handed over.</summary>
+    public bool IsLocalCopy { get; init; }
+
+    public LinkedListNode<CacheEntry> Node { get; }
+
+    /// <summary>Texts count twice, because the value is a part of the message that brought them.</summary>
+    public long Size =>
+        Overhead + (2L * sizeof(char) * Key.Length) + (_item.Value?.Length ?? 0) + Tags.Sum(static tag => TagOverhead + (2L * sizeof(char) * tag.Length));
+
+    public bool IsExpired(TimeSpan now) => now - _created >= _item.Lifetime || now - _used >= _item.Sliding;
+
+    /// <summary>Renews the sliding expiration. Returns whether the other owners should now do the same.</summary>
+    public bool Use(TimeSpan now)
+    {
+        _used = now;
+        var isDue = (now - _shared).Ticks >= _item.Sliding.Ticks / TouchesPerWindow;
+        _shared = isDue ? now : _shared;
+        return isDue;
+    }
+
+    public CacheItem ToItem(TimeSpan now) => _item with { Lifetime = _item.Lifetime - (now - _created), Idle = now - _used };
+}

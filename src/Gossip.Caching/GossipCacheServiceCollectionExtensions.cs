@@ -1,0 +1,74 @@
+using System.Diagnostics.Metrics;
+using Gossip;
+using Gossip.Caching;
+using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Adds the cluster's cache to a service collection.</summary>
+public static class GossipCacheServiceCollectionExtensions
+{
+    private const string LogCategory = "Gossip.Caching";
+
+    /// <summary>
+    /// Adds a cache that lives in the memory of all nodes that call this method. It serves <see cref="IDistributedCache"/>,
+    /// <see cref="IBufferDistributedCache"/>, sessions, output caching and <see cref="HybridCache"/>, in place of those that were registered before.
+    /// Also adds a gossip node, if there is none, and the health check <c>gossip-cache</c>.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">Sets options in code, after they are read from the section <c>GossipCache</c>. Default: none.</param>
+    /// <returns>The service collection.</returns>
+    /// <remarks>After a write or removal has returned, no connected node serves the old value. A value can have at most 4 MiB.</remarks>
+    public static IServiceCollection AddGossipCache(this IServiceCollection services, Action<GossipCacheOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (!services.Any(static service => service.ServiceType == typeof(CacheNode)))
+        {
+            AddNode(services);
+            AddAdapters(services);
+        }
+
+        return configure is null ? services : services.Configure(configure);
+    }
+
+    private static void AddNode(IServiceCollection services)
+    {
+        services.AddGossip().AddMetrics().AddLogging();
+        services.AddOptions<GossipCacheOptions>()
+            .BindConfiguration(GossipCacheOptions.SectionName, static binder => binder.ErrorOnUnknownConfiguration = true)
+            .Validate(static options => options.MaxBytes >= GossipCacheOptions.MinBytes, "GossipCache:MaxBytes must be at least 8388608 (8 MiB).")
+            .Validate(static options => options.Copies is >= 1 and <= GossipCacheOptions.MaxCopies, "GossipCache:Copies must be from 1 to 8.")
+            .Validate(static options => options.Timeout is { Ticks: > 0, TotalHours: <= 1 }, "GossipCache:Timeout must be above zero, and at most 01:00:00.")
+            .ValidateOnStart();
+        services.AddSingleton(static provider => new CacheNode(
+            provider.GetRequiredService<IGossipMembers>(),
+            provider.GetRequiredService<IGossipMessaging>(),
+            provider.GetRequiredService<IOptions<GossipCacheOptions>>().Value,
+            provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
+            provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory),
+            TimeProvider.System));
+        services.AddHostedService(static provider => provider.GetRequiredService<CacheNode>());
+        services.AddHealthChecks().AddCheck<CacheNode>("gossip-cache", tags: ["ready"]);
+    }
+
+    /// <summary>MVC, <c>AddOutputCache</c> and <c>AddHybridCache</c> register their defaults only if there is none, so the order of the calls is free.</summary>
+    private static void AddAdapters(IServiceCollection services)
+    {
+        services.AddHybridCache(); // for its options and serializers
+        services.AddSingleton<IBufferDistributedCache>(static provider => new GossipDistributedCache(Cache(provider), TimeProvider.System));
+        services.RemoveAll<IDistributedCache>().AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<IBufferDistributedCache>());
+        services.RemoveAll<IOutputCacheStore>().AddSingleton<IOutputCacheStore>(static provider => new GossipOutputCacheStore(Cache(provider)));
+        services.RemoveAll<HybridCache>().AddSingleton<HybridCache>(static provider => new GossipHybridCache(
+            Cache(provider),
+            new HybridValues(provider),
+            provider.GetRequiredService<IOptions<HybridCacheOptions>>().Value,
+            provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory)));
+
+        static ClusterCache Cache(IServiceProvider provider) => provider.GetRequiredService<CacheNode>().Cache;
+    }
+}

@@ -1,0 +1,107 @@
+using System.Diagnostics.Metrics;
+using Gossip.Caching;
+using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
+using Gossip.Tests.Wire;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
+using Xunit;
+
+namespace Gossip.WebFarm.Tests.Caching;
+
+public sealed class CacheHostingTests
+{
+    private static readonly IDataProtectionProvider SharedKeys = new EphemeralDataProtectionProvider();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Sessions_and_pages_are_shared_in_any_order_of_registration_and_outlive_a_stop(bool isCacheFirst)
+    {
+        await using var cluster = new LocalCluster();
+        var renders = 0;
+        var (first, second) = (await StartAsync(), await StartAsync());
+        await Awaiting.UntilAsync(() => cluster.Hosts<WebApplication>().All(static app => app.Get<CacheNode>().Rounds.Round.Members.Length == 2));
+        using var browser = new HttpClient();
+        browser.DefaultRequestHeaders.Host = "shop.example";
+
+        Assert.Equal("1", await browser.GetStringAsync(first.Url("/visits"), Token));
+        Assert.Equal("2", await browser.GetStringAsync(second.Url("/visits"), Token));
+        Assert.Equal("1", await browser.GetStringAsync(first.Url("/page"), Token));
+        await Awaiting.UntilAsync(() => cluster.Hosts<WebApplication>().Sum(static app => app.Get<CacheNode>().Table.Keys().Length) == 2);
+        Assert.Equal("1", await browser.GetStringAsync(second.Url("/page"), Token));
+        await first.Get<IOutputCacheStore>().EvictByTagAsync("pages", Token);
+        Assert.Equal("2", await browser.GetStringAsync(second.Url("/page"), Token));
+        Assert.IsType<GossipHybridCache>(first.Get<HybridCache>());
+
+        var owner = first.Get<CacheNode>().Table.Keys().Any(static key => key[0] == KeySpace.Distributed) ? first : second;
+        await owner.StopAsync(Token);
+        Assert.Equal("3", await browser.GetStringAsync((owner == first ? second : first).Url("/visits"), Token));
+
+        Task<WebApplication> StartAsync() => cluster.AddWebAsync(
+            builder =>
+            {
+                _ = isCacheFirst ? builder.Services.AddGossipCache() : null;
+                builder.Services.AddSession().AddOutputCache().AddSingleton(SharedKeys).AddControllersWithViews();
+                builder.Services.AddHybridCache();
+                _ = isCacheFirst ? null : builder.Services.AddGossipCache();
+                builder.Services.Configure<GossipCacheOptions>(static options => (options.Copies, options.Timeout) = (1, TimeSpan.FromMinutes(1)));
+            },
+            app =>
+            {
+                app.UseSession().UseOutputCache();
+                app.MapGet("/page", () => $"{Interlocked.Increment(ref renders)}").CacheOutput(static page => page.Tag("pages").Expire(TimeSpan.FromHours(1)));
+                app.MapGet("/visits", static (HttpContext context) =>
+                {
+                    context.Session.SetInt32("visits", (context.Session.GetInt32("visits") ?? 0) + 1);
+                    return $"{context.Session.GetInt32("visits")}";
+                });
+            });
+    }
+
+    [Fact]
+    public async Task One_node_works_without_options_is_healthy_and_has_the_documented_metrics()
+    {
+        await using var cluster = new LocalCluster();
+        var app = await cluster.AddWebAsync(static builder => builder.Services.AddGossipCache());
+        await app.Get<IDistributedCache>().SetStringAsync("key", "value", Token);
+        Assert.Equal("value", await app.Get<IDistributedCache>().GetStringAsync("key", Token));
+        Assert.Equal(HealthStatus.Healthy, (await app.Get<HealthCheckService>().CheckHealthAsync(static check => check.Name == "gossip-cache", Token)).Status);
+
+        Dictionary<string, long> sums = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == app.Get<IMeterFactory>() && instrument.Name.StartsWith("gossip.cache.", StringComparison.Ordinal))
+            {
+                Assert.Contains($"`{instrument.Name}`", RepositoryFile.Read("docs", "caching.md"), StringComparison.Ordinal);
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => sums[instrument.Name] = sums.GetValueOrDefault(instrument.Name) + value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        Assert.Equal((1, 1), (sums["gossip.cache.reads"], sums["gossip.cache.writes"]));
+    }
+
+    [Fact]
+    public async Task Wrong_option_is_named_at_the_start()
+    {
+        await using var cluster = new LocalCluster();
+        var error = await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.AddWebAsync(static builder =>
+        {
+            builder.Configuration["GossipCache:Copies"] = "0";
+            builder.Services.AddGossipCache();
+        }));
+        Assert.Contains("GossipCache:Copies", error.Message, StringComparison.Ordinal);
+    }
+}

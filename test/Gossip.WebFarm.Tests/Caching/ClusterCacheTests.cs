@@ -1,0 +1,257 @@
+using System.Buffers;
+using Gossip.Caching;
+using Gossip.Tests;
+using Microsoft.Extensions.Caching.Distributed;
+using Xunit;
+
+namespace Gossip.WebFarm.Tests.Caching;
+
+public sealed class ClusterCacheTests
+{
+    private const int Keys = 200;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, LongAttribute.IsWanted ? 8 : 2)];
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("abcd")]
+    public async Task Write_overwrite_and_removal_are_seen_by_all_nodes_at_once(string names)
+    {
+        await using var script = await CacheScript.StartAsync(names);
+        foreach (var writer in script.Nodes.Keys)
+        {
+            await script.SetAsync(writer, "key", "old");
+            await script.SetAsync(writer, "key", writer);
+            await AssertAllReadAsync(script, "key", writer);
+            await script.Cluster.RunAsync(script[writer].RemoveAsync("key", Token), Token);
+            await AssertAllReadAsync(script, "key", null);
+        }
+    }
+
+    [Fact]
+    public async Task Values_and_keys_stay_the_same_bytes_up_to_their_limits()
+    {
+        await using var script = await CacheScript.StartAsync("abc");
+        var large = new byte[GossipCacheOptions.MaxValueBytes];
+        new Random(1).NextBytes(large);
+        (string Key, byte[] Value)[] entries = [("", []), ("\ud800", [1]), ("\ud801", [2]), ("large", large)];
+        foreach (var (key, value) in entries)
+        {
+            await script.Cluster.RunAsync(script["a"].SetAsync(key, value, new(), Token), Token);
+        }
+
+        foreach (var (node, (key, value)) in script.Nodes.Keys.SelectMany(node => entries.Select(entry => (node, entry))))
+        {
+            var read = new ArrayBufferWriter<byte>();
+            Assert.True(await script.Cluster.RunAsync(script[node].TryGetAsync(key, read, Token).AsTask(), Token));
+            Assert.True(read.WrittenSpan.SequenceEqual(value));
+        }
+
+        await Assert.ThrowsAsync<ArgumentException>(() => script["a"].SetAsync("large", new byte[large.Length + 1], new(), Token));
+        Assert.Equal(large.Length, (await script.Cluster.RunAsync(script["b"].GetAsync("large", Token), Token))?.Length);
+    }
+
+    [Fact]
+    public async Task Later_write_wins_although_the_earlier_writer_has_a_clock_that_is_ahead()
+    {
+        await using var script = await CacheScript.StartAsync("ab");
+        await script.AddAsync("c", clockError: TimeSpan.FromHours(1));
+        await script.SetAsync("c", "key", "earlier");
+        await script.SetAsync("a", "key", "later");
+        await AssertAllReadAsync(script, "key", "later");
+    }
+
+    [Fact]
+    public async Task Concurrent_writes_leave_all_copies_equal()
+    {
+        await using var script = await CacheScript.StartAsync("abc");
+        var writes = Enumerable.Range(0, 50).SelectMany(key => script.Nodes.Keys.Select(node => Task.Run(() => script[node].SetStringAsync($"{key}", node, Token))));
+        await script.Cluster.RunAsync(Task.WhenAll(writes), Token);
+        for (var key = 0; key < 50; key++)
+        {
+            await AssertAllReadAsync(script, $"{key}", await script.GetAsync("a", $"{key}") ?? "missing");
+        }
+    }
+
+    [Fact]
+    public async Task Entries_survive_one_crash_after_the_other()
+    {
+        await using var script = await CacheScript.StartAsync("abc");
+        await script.FillAsync("a", Keys);
+        Assert.Equal(2 * Keys, script.Nodes.Values.Sum(static node => node.Table.Keys().Length));
+
+        await script.KillAsync("a");
+        Assert.Equal(Keys, await script.CountAsync("b", Keys)); // before the crash is noticed
+        await script.SettledAsync();
+        await script.KillAsync("b");
+        Assert.Equal(Keys, await script.CountAsync("c", Keys));
+    }
+
+    [Fact]
+    public async Task Single_copies_survive_the_replacement_of_all_nodes()
+    {
+        await using var script = await CacheScript.StartAsync("ab", new() { Copies = 1 });
+        await script.FillAsync("a", Keys);
+        foreach (var (old, next) in new[] { ("a", "c"), ("b", "d") })
+        {
+            await script.AddAsync(next);
+            Assert.Equal(Keys, await script.CountAsync(next, Keys));
+            await script.StopAsync(old);
+            Assert.Equal(Keys, await script.CountAsync(next, Keys));
+        }
+
+        await script.SettledAsync();
+        Assert.Equal(Keys, script.Nodes.Values.Sum(static node => node.Table.Keys().Length));
+    }
+
+    [Fact]
+    public async Task Members_without_a_cache_own_nothing()
+    {
+        await using var script = await CacheScript.StartAsync("ab");
+        await script.Cluster.AddAsync("plain", cancellationToken: Token);
+        await script.FillAsync("a", Keys);
+        await script.SettledAsync();
+        Assert.All(script.Nodes.Values, static node => Assert.Equal(Keys, node.Table.Keys().Length));
+    }
+
+    [Fact]
+    public async Task After_a_split_each_side_drops_only_what_the_other_wrote()
+    {
+        await using var script = await CacheScript.StartAsync("abc", new() { Copies = 3 });
+        await script.FillAsync("a", Keys);
+        script.Cluster.Cut("c");
+        await script.SettledAsync("a", "b");
+        await script.SettledAsync("c");
+        await script.SetAsync("a", "0", "new");
+        await script.Cluster.RunAsync(script["c"].RemoveAsync("1", Token), Token);
+
+        script.Cluster.Heal();
+        await script.SettledAsync();
+        await AssertAllReadAsync(script, "0", "new");
+        await AssertAllReadAsync(script, "1", null);
+        Assert.Equal(Keys - 2, await script.CountAsync("c", Keys));
+    }
+
+    [Fact]
+    public async Task Node_that_was_cut_off_while_all_others_were_replaced_drops_its_entries()
+    {
+        await using var script = await CacheScript.StartAsync("ac");
+        await script.SetAsync("a", "key", "old");
+        script.Cluster.Cut("c");
+        await script.SettledAsync("a");
+        await script.Cluster.RunAsync(script["a"].RemoveAsync("key", Token), Token);
+        await script.AddBehindCutAsync("b", "c");
+        await script.SettledAsync("a", "b");
+        await script.KillAsync("a");
+
+        script.Cluster.Heal();
+        await script.SettledAsync();
+        await AssertAllReadAsync(script, "key", null);
+    }
+
+    [Fact]
+    public async Task Write_that_cannot_reach_an_owner_fails_and_names_it()
+    {
+        await using var script = await CacheScript.StartAsync("ab", new() { Timeout = TimeSpan.FromMilliseconds(100) });
+        script.Cluster.Cut("b");
+        var error = await Assert.ThrowsAsync<GossipCacheException>(() => script.SetAsync("a", "key", "value"));
+        Assert.Contains("did not reach its nodes", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Reads_renew_a_sliding_entry_in_all_copies_until_its_absolute_end()
+    {
+        await using var script = await CacheScript.StartAsync("ab");
+        var sliding = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromMinutes(5), AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(14) };
+        await script.SetAsync("a", "used", "value", sliding);
+        await script.SetAsync("a", "unused", "value", sliding);
+        for (var i = 0; i < 3; i++)
+        {
+            await script.Cluster.AdvanceAsync(TimeSpan.FromMinutes(3), Token);
+            Assert.Equal("value", await script.GetAsync("a", "used"));
+        }
+
+        await script.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1), Token);
+        await script.KillAsync("a");
+        Assert.Equal("value", await script.GetAsync("b", "used"));
+        Assert.Null(await script.GetAsync("b", "unused"));
+        await script.Cluster.AdvanceAsync(TimeSpan.FromMinutes(3), Token);
+        Assert.Equal("value", await script.GetAsync("b", "used"));
+        await script.Cluster.AdvanceAsync(TimeSpan.FromMinutes(3.5), Token);
+        Assert.Null(await script.GetAsync("b", "used"));
+        Assert.Equal(0, script.Nodes["b"].Table.Bytes);
+    }
+
+    /// <summary>Each key has one writer, which counts up. A read that begins after a write has returned must not get a lower number.</summary>
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task No_read_is_stale_or_lost_while_nodes_come_go_and_crash(int seed)
+    {
+        await using var script = await CacheScript.StartAsync("abc", new() { Timeout = TimeSpan.FromMinutes(10) });
+        var (random, written, isDone) = (new Random(seed), new int[16], false);
+        var (writer, reader, hybrid) = (script["a"], script["b"], (Writer: script.Hybrid("a"), Reader: script.Hybrid("b")));
+        var load = Task.WhenAll(Enumerable.Range(0, written.Length).Select(key => Task.Run(
+            async () =>
+            {
+                while (!Volatile.Read(ref isDone))
+                {
+                    var next = ++written[key];
+                    await writer.SetStringAsync($"{key}", $"{next}", Token);
+                    await hybrid.Writer.RemoveByTagAsync($"{key}", Token);
+                    await Task.Delay(TimeSpan.FromMilliseconds(key * 10), script.Cluster.Time, Token);
+                    Assert.Equal($"{next}", await reader.GetStringAsync($"{key}", Token));
+                    Assert.Equal(next, await hybrid.Reader.GetOrCreateAsync($"{key}", _ => ValueTask.FromResult(next), tags: [$"{key}"], cancellationToken: Token));
+                    await Task.Delay(TimeSpan.FromMilliseconds(100), script.Cluster.Time, Token);
+                }
+            },
+            Token)));
+
+        for (var step = 0; step < 8; step++)
+        {
+            var others = script.Nodes.Keys.Except(["a", "b"]).ToArray();
+            await (others.Length == 0 || random.Next(2) == 0 ? script.AddAsync($"n{step}", TimeSpan.FromMinutes(random.Next(-5, 5)))
+                : random.Next(2) == 0 ? script.StopAsync(others[random.Next(others.Length)])
+                : script.KillAsync(others[random.Next(others.Length)]));
+            await script.SettledAsync();
+        }
+
+        Volatile.Write(ref isDone, true);
+        await script.Cluster.RunAsync(load, Token);
+        Assert.All(written, static count => Assert.True(count > 0));
+    }
+
+    [Fact]
+    public async Task Mutated_requests_are_refused_with_a_typed_error()
+    {
+        await using var script = await CacheScript.StartAsync("a");
+        var node = script.Nodes["a"];
+        var server = new CacheServer(node.Table, node.Rounds, new CacheLink(script.Cluster["a"].Messages, TimeSpan.FromSeconds(1), script.Cluster.Time));
+        var (round, item, random, refused) = (node.Rounds.Round.Id, new CacheItem("key", new byte[9]) { Tags = ["tag"], Stamp = 5 }, new Random(1), 0);
+        ReadOnlyMemory<byte>[] requests =
+        [
+            new NodeStatus(1, 1, 1, 2, 0, [1, 2]).ToRequest(),
+            CacheServer.ReadRequest(round, "key"),
+            WireWriter.Request(Operation.Write, round, 0).Item(item).Written,
+            WireWriter.Request(Operation.TakeOver, round, 0).Item(item).Item(item).Written,
+        ];
+        for (var i = 0; i < 8000; i++)
+        {
+            var bytes = requests[i % requests.Length].ToArray();
+            bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
+            var error = Record.Exception(() => server.Answer(default, bytes.AsMemory(0, random.Next(8) == 0 ? random.Next(bytes.Length) : bytes.Length)));
+            refused += error is null ? 0 : Assert.IsType<InvalidDataException>(error) is not null ? 1 : 0;
+        }
+
+        Assert.InRange(refused, 1, 7999);
+    }
+
+    private static async Task AssertAllReadAsync(CacheScript script, string key, string? value)
+    {
+        foreach (var node in script.Nodes.Keys)
+        {
+            Assert.Equal(value, await script.GetAsync(node, key));
+        }
+    }
+}

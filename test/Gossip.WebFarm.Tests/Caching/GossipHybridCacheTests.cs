@@ -1,0 +1,116 @@
+using Microsoft.Extensions.Caching.Hybrid;
+using Xunit;
+
+namespace Gossip.WebFarm.Tests.Caching;
+
+public sealed class GossipHybridCacheTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("key")]
+    [InlineData("tag")]
+    [InlineData("wildcard")]
+    [InlineData("overwrite")]
+    public async Task Local_copies_are_gone_on_all_nodes_when_the_call_returns(string way)
+    {
+        await using var script = await CacheScript.StartAsync("abcd", new() { Copies = 1 });
+        foreach (var node in script.Nodes.Keys)
+        {
+            Assert.Equal("a", await GetAsync(script, node, computed: node));
+            Assert.NotNull(script.Nodes[node].Cache.ReadHere("hkey"));
+        }
+
+        await script.Cluster.RunAsync(ChangeAsync(script.Hybrid("b"), way), Token);
+        foreach (var node in script.Nodes.Keys)
+        {
+            Assert.Equal("new", await GetAsync(script, node, computed: "new"));
+        }
+    }
+
+    [Theory]
+    [InlineData("key")]
+    [InlineData("tag")]
+    [InlineData("overwrite")]
+    public async Task Value_that_was_computed_during_a_removal_is_neither_stored_nor_shared(string way)
+    {
+        await using var script = await CacheScript.StartAsync("abc", new() { Copies = 1 });
+        var (began, database) = (new TaskCompletionSource(), new TaskCompletionSource<string>());
+        var slow = script.Hybrid("a").GetOrCreateAsync("key", Compute, tags: ["tag"], cancellationToken: Token).AsTask();
+        await script.Cluster.RunAsync(began.Task, Token);
+
+        await script.Cluster.RunAsync(ChangeAsync(script.Hybrid("b"), way), Token);
+        var later = script.Hybrid("a").GetOrCreateAsync("key", _ => ValueTask.FromResult("new"), new() { Flags = null }, ["tag"], Token).AsTask();
+        Assert.Equal("new", await script.Cluster.RunAsync(later, Token));
+        database.SetResult("old");
+        Assert.Equal("old", await script.Cluster.RunAsync(slow, Token));
+        foreach (var node in script.Nodes.Keys)
+        {
+            Assert.Equal("new", await GetAsync(script, node, computed: "again"));
+        }
+
+        ValueTask<string> Compute(CancellationToken token)
+        {
+            began.SetResult();
+            return new(database.Task);
+        }
+    }
+
+    [Fact]
+    public async Task Callers_share_one_computation_which_outlives_one_that_gives_up_and_each_gets_its_own_object()
+    {
+        await using var script = await CacheScript.StartAsync("a");
+        var (database, calls) = (new TaskCompletionSource<List<int>>(), 0);
+        using var impatient = new CancellationTokenSource();
+        var callers = new[] { impatient.Token, Token, Token }.Select(token => script.Hybrid("a").GetOrCreateAsync("key", Compute, cancellationToken: token).AsTask()).ToList();
+
+        await impatient.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => callers[0]);
+        database.SetResult([7]);
+        Assert.Equal([7], await callers[1]);
+        Assert.NotSame(await callers[1], await callers[2]);
+        Assert.Equal(1, calls);
+
+        ValueTask<List<int>> Compute(CancellationToken token)
+        {
+            Interlocked.Increment(ref calls);
+            return new(database.Task.WaitAsync(token));
+        }
+    }
+
+    [Fact]
+    public async Task Null_is_cached_but_a_failure_and_an_oversized_value_are_not()
+    {
+        await using var script = await CacheScript.StartAsync("a");
+        var cache = script.Hybrid("a");
+        await Assert.ThrowsAsync<IOException>(() => cache.GetOrCreateAsync<string>("key", _ => throw new IOException(), cancellationToken: Token).AsTask());
+        var oversized = new string('x', GossipCacheOptions.MaxValueBytes + 1);
+        Assert.Equal(oversized.Length, (await GetAsync(script, "a", oversized))?.Length);
+        Assert.Null(await GetAsync(script, "a", computed: null));
+        Assert.Null(await GetAsync(script, "a", computed: "other"));
+    }
+
+    [Fact]
+    public async Task Entry_expires_and_flags_keep_it_local_or_skip_the_computation()
+    {
+        await using var script = await CacheScript.StartAsync("ab");
+        var local = new HybridCacheEntryOptions { Flags = HybridCacheEntryFlags.DisableDistributedCacheWrite, Expiration = TimeSpan.FromMinutes(2) };
+        var lookup = new HybridCacheEntryOptions { Flags = HybridCacheEntryFlags.DisableUnderlyingData };
+        await script.Cluster.RunAsync(script.Hybrid("a").SetAsync("key", "mine", local, cancellationToken: Token).AsTask(), Token);
+
+        Assert.Equal("mine", await GetAsync(script, "a", "computed", lookup));
+        Assert.Null(await GetAsync(script, "b", "computed", lookup));
+        await script.Cluster.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
+        Assert.Null(await GetAsync(script, "a", "computed", lookup));
+    }
+
+    private static Task<string?> GetAsync(CacheScript script, string node, string? computed, HybridCacheEntryOptions? options = null) =>
+        script.Cluster.RunAsync(script.Hybrid(node).GetOrCreateAsync("key", _ => ValueTask.FromResult(computed), options, ["tag"], Token).AsTask(), Token);
+
+    private static Task ChangeAsync(HybridCache cache, string way) => (way switch
+    {
+        "key" => cache.RemoveAsync("key", Token),
+        "overwrite" => cache.SetAsync("key", "new", cancellationToken: Token),
+        _ => cache.RemoveByTagAsync(way == "tag" ? "tag" : "*", Token),
+    }).AsTask();
+}
