@@ -50,18 +50,14 @@ public sealed partial class GossipMessaging : IGossipMessaging
         _calls.SendCoreAsync(target, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<TReply> RequestAsync<TRequest, TReply>(
-        NodeId to, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
-    {
-        var replies = new ReplyFormat<TReply>(_types);
-        var (type, payload) = _types.Encode(request);
-        return replies.Decode(await _calls.RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
-    }
+    public Task<TReply> RequestAsync<TRequest, TReply>(
+        NodeId to, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
+        RequestOneAsync<TRequest, TReply>(Target.Node(to), request, options, cancellationToken);
 
     /// <inheritdoc/>
     public Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        _calls.RequestCoreAsync(to, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
+        _calls.RequestCoreAsync(Target.Node(to), MessageTypeNumber.Checked(type), payload, options, cancellationToken);
 
     /// <inheritdoc/>
     public bool TryPost<T>(NodeId to, T message)
@@ -94,13 +90,13 @@ public sealed partial class GossipMessaging : IGossipMessaging
     [OverloadResolutionPriority(-1)] // a first argument of `default` is a NodeId
     public async Task<TReply> RequestAsync<TRequest, TReply>(
         Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        await RequestAsync<TRequest, TReply>(_calls.ChooseOne(target), request, options, cancellationToken).ConfigureAwait(false);
+        await RequestOneAsync<TRequest, TReply>(_calls.ChooseOne(target), request, options, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     [OverloadResolutionPriority(-1)]
     public async Task<MessagePayload> RequestAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        await RequestAsync(_calls.ChooseOne(target), type, payload, options, cancellationToken).ConfigureAwait(false);
+        await _calls.RequestCoreAsync(_calls.ChooseOne(target), MessageTypeNumber.Checked(type), payload, options, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TRequest, TReply>(
@@ -135,5 +131,12 @@ public sealed partial class GossipMessaging : IGossipMessaging
     {
         ArgumentNullException.ThrowIfNull(middleware);
         return Service.Outbound.Add(middleware);
+    }
+
+    private async Task<TReply> RequestOneAsync<TRequest, TReply>(Target to, TRequest request, RequestOptions? options, CancellationToken cancellationToken)
+    {
+        var replies = new ReplyFormat<TReply>(_types);
+        var (type, payload) = _types.Encode(request);
+        return replies.Decode(await _calls.RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 }

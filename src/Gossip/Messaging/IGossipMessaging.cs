@@ -5,7 +5,7 @@ public interface IGossipMessaging
 {
     /// <summary>Sends an object of a registered type.</summary>
     /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
-    /// <param name="target">The recipients. The node never sends to itself.</param>
+    /// <param name="target">The recipients. The node sends to itself only as the owner of a key.</param>
     /// <param name="message">The object.</param>
     /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
     /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
@@ -96,7 +96,7 @@ public interface IGossipMessaging
     /// <remarks>Ending the enumeration early cancels the remaining requests and the tokens of their handlers.</remarks>
     /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>
     /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
-    /// <param name="target">The recipients. The node never sends a request to itself.</param>
+    /// <param name="target">The recipients. The node asks itself only as the owner of a key.</param>
     /// <param name="request">The request.</param>
     /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
     /// <param name="cancellationToken">Cancels the requests that are not answered yet.</param>

@@ -49,7 +49,8 @@ internal sealed class MessagingService : INodeService
         var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
-        Sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, maxMessageSize);
+        Own = new OwnDelivery(host, this);
+        Sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         _invocation = new HandlerInvocation(host, Pipeline, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
         _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
@@ -69,6 +70,8 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>Sends without middleware, for features that are built on messages.</summary>
     public MessageSender Sender { get; }
+
+    public OwnDelivery Own { get; }
 
     /// <summary>Cancelled when messaging has stopped.</summary>
     public CancellationToken Stopped => _invocation.Stopped;

@@ -15,6 +15,7 @@ internal sealed class MessageSender(
     IFallbackSender fallback,
     PayloadCompression compression,
     BestEffortSender bestEffort,
+    OwnDelivery own,
     SizeLimit maxMessage)
 {
     private readonly ResolutionCache<object, ImmutableArray<Target.Recipient>> _targets = new();
@@ -47,6 +48,11 @@ internal sealed class MessageSender(
         }
 
         var recipients = Resolve(target);
+        if (target.MayIncludeSender && recipients.Any(static recipient => recipient.IsLocal))
+        {
+            return SendAlsoHereAsync(recipients, type, payload, options, cancellationToken);
+        }
+
         return ReferenceEquals(target, Target.All) && !recipients.IsEmpty
             ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
             : SendAsync(recipients, type, payload, options, cancellationToken);
@@ -137,6 +143,15 @@ internal sealed class MessageSender(
             ? await RequestWithRetryAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false)
             : await RequestAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw answer.ToException(target, type, options.Timeout);
+    }
+
+    /// <summary>Gives a request to this node's own handler, and returns the reply. Throws for any other outcome.</summary>
+    public async Task<MessagePayload> RequestHereAsync(int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
+    {
+        MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
+        cancellationToken.ThrowIfCancellationRequested();
+        var answer = await own.DeliverAsync(MessageMode.Request, type, payload, options.Headers, options.Timeout, cancellationToken).ConfigureAwait(false);
+        return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw answer.ToException(host.Self, type, options.Timeout);
     }
 
     /// <summary>Sends a request to one node. Cancellation by the caller is passed on to the remote handler.</summary>
@@ -236,6 +251,16 @@ internal sealed class MessageSender(
         }
 
         return new SendResult(ImmutableCollectionsMarshal.AsImmutableArray(results));
+    }
+
+    private async ValueTask<SendResult> SendAlsoHereAsync(
+        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    {
+        var mode = options.Delivery == Delivery.Reliable ? MessageMode.Reliable : MessageMode.BestEffort;
+        var here = own.DeliverAsync(mode, type, payload, options.Headers, options.Timeout, cancellationToken);
+        var others = await SendAsync(recipients.RemoveAll(static one => one.IsLocal), type, payload, options, cancellationToken).ConfigureAwait(false);
+        var position = recipients.TakeWhile(static one => !one.IsLocal).Count();
+        return new SendResult(others.Targets.InsertRange(position, (await here.ConfigureAwait(false)).ToResult(host.Self).Targets));
     }
 
     private async ValueTask<SendResult> BroadcastAsync(

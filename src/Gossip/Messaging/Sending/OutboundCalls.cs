@@ -25,7 +25,7 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
         return target.IsSingleNode ? sending : sending.Preserve();
     }
 
-    public Task<MessagePayload> RequestCoreAsync(NodeId to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
+    public Task<MessagePayload> RequestCoreAsync(Target to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
     {
         try
         {
@@ -36,7 +36,7 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
             return Task.FromException<MessagePayload>(e);
         }
 
-        return _requests.RunAsync(new(Target.Node(to), Topic: null, type, payload, options ?? RequestOptions.Default), cancellationToken).AsTask();
+        return _requests.RunAsync(new(to, Topic: null, type, payload, options ?? RequestOptions.Default), cancellationToken).AsTask();
     }
 
     /// <summary>
@@ -69,12 +69,13 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
         return true;
     }
 
-    public NodeId ChooseOne(Target target)
+    public Target ChooseOne(Target target)
     {
         ArgumentNullException.ThrowIfNull(target);
         messaging.ThrowIfStopping();
-        var id = target.SingleNodeId.IsNone ? _sender.Resolve(Target.Random(target)).FirstOrDefault().Instance.Id : target.SingleNodeId;
-        return id.IsNone ? throw new MemberUnreachableException("No other member matches the target of the request. Check the members' tags and states.") : id;
+        return !target.SingleNodeId.IsNone ? target
+            : _sender.Resolve(Target.Random(target)) is [{ Instance.Id.IsNone: false } chosen] ? chosen.ToTarget()
+            : throw new MemberUnreachableException("No other member matches the target of the request. Check the members' tags and states.");
     }
 
     public async IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(
@@ -87,7 +88,7 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
     {
         messaging.ThrowIfStopping();
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var requests = target.Select(host).Select(recipient => AskAsync(recipient.Instance, linkedSource.Token)).ToArray();
+        var requests = target.Select(host).Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
         try
         {
             await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
@@ -100,15 +101,16 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
             await linkedSource.CancelAsync().ConfigureAwait(false);
         }
 
-        async Task<GatheredReply<TReply>> AskAsync(NodeInstance member, CancellationToken token)
+        async Task<GatheredReply<TReply>> AskAsync(Target.Recipient recipient, CancellationToken token)
         {
             try
             {
-                return new GatheredReply<TReply>(member, decode(await RequestCoreAsync(member.Id, type, payload, options, token).ConfigureAwait(false)));
+                var reply = await RequestCoreAsync(recipient.ToTarget(), type, payload, options, token).ConfigureAwait(false);
+                return new GatheredReply<TReply>(recipient.Instance, decode(reply));
             }
             catch (GossipException error)
             {
-                return new GatheredReply<TReply>(member, error);
+                return new GatheredReply<TReply>(recipient.Instance, error);
             }
         }
     }

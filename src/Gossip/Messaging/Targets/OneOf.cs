@@ -18,6 +18,8 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
     /// <summary>Chooses a random recipient. It hashes the call counter, because a shared random number generator would need a lock.</summary>
     public static OneOf CreateRandom(Target among, ulong seed) => new(among, (call, count) => (int)(SeededRandom.Mix(seed + call) % (ulong)count));
 
+    internal override bool MayIncludeSender => among.MayIncludeSender;
+
     internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) =>
         Choose(among.Resolve(host, cache));
 

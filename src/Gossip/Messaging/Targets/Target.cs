@@ -9,7 +9,8 @@ namespace Gossip;
 
 /// <summary>
 /// Selects the recipients of a message. A target is evaluated for each message against the members that are present at that time: alive, suspected or
-/// leaving (<see cref="ClusterMember.IsPresent"/>). The sender itself is never a recipient. A target can be kept and reused.
+/// leaving (<see cref="ClusterMember.IsPresent"/>). The sender itself is never a recipient, except as the <see cref="Owner"/> of a key.
+/// A target can be kept and reused.
 /// </summary>
 public abstract class Target
 {
@@ -120,6 +121,30 @@ public abstract class Target
         return OneOf.CreateRoundRobin(among);
     }
 
+    /// <summary>
+    /// Creates a target for the member that owns a key. All messages for one key then go to one node, as long as the members stay the same.
+    /// <b>That can be the sender itself</b>, whose handler then gets the message.
+    /// </summary>
+    /// <remarks>Two nodes can name different owners for a moment: see <see cref="KeyOwners"/>.</remarks>
+    /// <param name="key">The key, such as the id of a customer; case-sensitive.</param>
+    /// <param name="tag">Only members with this tag own keys. Default: all members.</param>
+    /// <returns>The target. If no member has the tag, a send returns an empty result.</returns>
+    /// <exception cref="ArgumentException"><paramref name="key"/> is null, or <paramref name="tag"/> is empty.</exception>
+    public static Target Owner(string key, string? tag = null) => Owners(key, count: 1, tag);
+
+    /// <summary>Creates a target for the first owners of a key, for data that has several copies. The sender can be one of them.</summary>
+    /// <param name="key">The key; case-sensitive.</param>
+    /// <param name="count">The number of owners, at least 1.</param>
+    /// <param name="tag">Only members with this tag own keys. Default: all members.</param>
+    /// <returns>The target. It has fewer members if fewer exist.</returns>
+    /// <exception cref="ArgumentException"><paramref name="key"/> is null, <paramref name="count"/> is below 1, or <paramref name="tag"/> is empty.</exception>
+    public static Target Owners(string key, int count, string? tag = null)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
+        return tag is "" ? throw new ArgumentException("A tag cannot be empty. Pass null for all members.", nameof(tag)) : new KeyOwner(key, count, tag);
+    }
+
     /// <summary>One member at random; see <see cref="Random"/>.</summary>
     /// <param name="among">The members to choose from.</param>
     /// <returns>The target.</returns>
@@ -134,6 +159,8 @@ public abstract class Target
 
     internal bool IsSingleNode => this is SingleNode;
 
+    internal virtual bool MayIncludeSender => false;
+
     /// <summary>The node id if the target was created with <see cref="Node"/>, otherwise the default value.</summary>
     internal virtual NodeId SingleNodeId => default;
 
@@ -143,7 +170,7 @@ public abstract class Target
     /// <summary>Gets the same as <see cref="Select(INodeContext)"/>. A target that depends only on the view keeps the result in the cache.</summary>
     internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) => [.. Select(host)];
 
-    /// <summary>Gets the recipients ordered by node id, excluding this node.</summary>
+    /// <summary>Gets the recipients. Except for the owners of a key, they are ordered by node id, and exclude this node.</summary>
     internal abstract IEnumerable<Recipient> Select(ClusterView view);
 
     /// <summary>A recipient. <paramref name="Member"/> is null when the node is unknown, or is a client that is connected to this node.</summary>
@@ -171,12 +198,31 @@ public abstract class Target
         /// </summary>
         public bool IsPresent => Member?.IsPresent ?? IsClient;
 
+        public bool IsLocal => Member is { IsLocal: true };
+
+        public Target ToTarget() => IsLocal ? new SenderItself() : Node(Instance.Id);
+
         public static Recipient Of(ClusterView view, NodeId id) =>
             view.Find(id) is { } member ? new Recipient(member) : new Recipient(new NodeInstance(id, 0), null);
 
         /// <summary>Looks up an unknown recipient among the connected clients, because the cluster view does not contain clients.</summary>
         public Recipient ResolveClient(IClientLinks clients) =>
             Member is null && clients.Find(Instance.Id) is { } client ? new Recipient(client, null, IsClient: true) : this;
+    }
+
+    /// <summary>This node, when it was chosen as an owner. A target with this node's id selects nothing.</summary>
+    internal sealed class SenderItself : Target
+    {
+        internal override bool MayIncludeSender => true;
+
+        internal override IEnumerable<Recipient> Select(ClusterView view) => [new Recipient(view.Local)];
+    }
+
+    private sealed class KeyOwner(string key, int count, string? tag) : Target
+    {
+        internal override bool MayIncludeSender => true;
+
+        internal override IEnumerable<Recipient> Select(ClusterView view) => view.GetOwners(tag).Find(key, count).Select(static owner => new Recipient(owner));
     }
 
     private sealed class AllClients : Target

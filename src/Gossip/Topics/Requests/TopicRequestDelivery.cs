@@ -30,26 +30,11 @@ internal sealed class TopicRequestDelivery
     public async Task<Answer> RequestOwnAsync(Publication request, RequestOptions options, CancellationToken cancellationToken)
     {
         var (time, answer, cancellation) = (_host.TimeProvider, new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
-        using var onStop = _messages.Stopped.UnsafeRegister(static source => OpenRequests.Cancel((CancellationTokenSource)source!), cancellation);
         var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation);
         request = request with { Payload = request.Payload.Copy() }; // a context stays valid after the caller has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
-        try
-        {
-            return TryEnqueue(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), request)
-                ?? await answer.Task.WaitAsync(options.Timeout, time, cancellationToken).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            return Answer.NoneWithin(options.Timeout);
-        }
-        finally
-        {
-            if (!answer.Task.IsCompleted)
-            {
-                OpenRequests.Cancel(cancellation);
-            }
-        }
+        return TryEnqueue(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), request)
+            ?? await _messages.Own.WaitAsync(answer, cancellation, options.Timeout, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Ends the delivery to a handler that was removed. What it has not begun goes to another handler, or else back to the requester.</summary>

@@ -1,0 +1,32 @@
+using Microsoft.AspNetCore.DataProtection.AuthenticatedEncryption;
+using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
+
+namespace Gossip.DataProtection;
+
+/// <summary>
+/// Asks the store for a key that ASP.NET Core's key ring lacks. A key is in the store before any instance uses it, but a ring is only renewed in the
+/// background. Without this, a cookie with a new key could be refused on another instance.
+/// </summary>
+internal sealed class ClusterKeyRing(IKeyRingProvider rings, ClusterKeyManager keys) : IKeyRingProvider
+{
+    public IKeyRing GetCurrentKeyRing() => new Ring(rings.GetCurrentKeyRing(), keys);
+
+    private sealed class Ring(IKeyRing ring, ClusterKeyManager keys) : IKeyRing
+    {
+        public IAuthenticatedEncryptor? DefaultAuthenticatedEncryptor => ring.DefaultAuthenticatedEncryptor;
+
+        public Guid DefaultKeyId => ring.DefaultKeyId;
+
+        public IAuthenticatedEncryptor? GetAuthenticatedEncryptorByKeyId(Guid keyId, out bool isRevoked)
+        {
+            if (ring.GetAuthenticatedEncryptorByKeyId(keyId, out isRevoked) is { } known)
+            {
+                return known;
+            }
+
+            var key = keys.FindNew(keyId);
+            isRevoked = key?.IsRevoked ?? false;
+            return key?.CreateEncryptor();
+        }
+    }
+}

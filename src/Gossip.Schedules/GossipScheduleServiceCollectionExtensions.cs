@@ -1,0 +1,62 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Diagnostics.Metrics;
+using Gossip;
+using Gossip.Schedules;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Registers jobs that run on a schedule, on one node of the cluster.</summary>
+public static class GossipScheduleServiceCollectionExtensions
+{
+    /// <summary>
+    /// Starts a job at each occurrence of a cron expression, on one of the nodes that call this method. No occurrence starts twice. Also adds a gossip
+    /// node with a table, if there is none, and a health check that is degraded after the job has failed.
+    /// </summary>
+    /// <typeparam name="TJob">The job.</typeparam>
+    /// <param name="services">The service collection.</param>
+    /// <param name="cron">Minute, hour, day, month and weekday, such as <c>0 3 * * *</c>. With six fields, the first is the second.</param>
+    /// <param name="options">The time zone, the rule for missed occurrences, and the name. Default: UTC, and the latest missed one runs.</param>
+    /// <returns>The service collection.</returns>
+    /// <exception cref="ArgumentException">The expression is invalid or never due, or a schedule with this name exists.</exception>
+    public static IServiceCollection AddGossipSchedule<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TJob>(
+        this IServiceCollection services, string cron, ScheduleOptions? options = null)
+        where TJob : class, IScheduledJob
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        var (timetable, name) = (Timetable.Parse(cron, options ?? new(), TimeProvider.System.GetUtcNow()), options?.Name ?? typeof(TJob).ToString());
+        if (services.Any(service => service.ServiceType == typeof(ScheduleRunner) && Equals(service.ServiceKey, name)))
+        {
+            throw new ArgumentException($"There is already a schedule '{name}'. Give this one another ScheduleOptions.Name.", nameof(options));
+        }
+
+        services.AddGossip().AddMetrics().AddLogging().TryAddScoped<TJob>();
+        services.PostConfigure<GossipOptions>(static gossip => gossip.Table ??= new TableOptions());
+        services.AddKeyedSingleton(name, (provider, _) => new ScheduleRunner(
+            name,
+            timetable,
+            (occurrence, cancellationToken) => RunAsync<TJob>(provider, occurrence, cancellationToken),
+            provider.GetRequiredService<IGossipLocks>(),
+            provider.GetRequiredService<IGossipStore>(),
+            provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
+            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Schedules"),
+            TimeProvider.System));
+        services.AddHealthChecks().Add(new HealthCheckRegistration($"gossip-schedule-{name}", Runner, failureStatus: null, tags: null));
+        return services.AddSingleton<IHostedService>(Runner);
+
+        ScheduleRunner Runner(IServiceProvider provider) => provider.GetRequiredKeyedService<ScheduleRunner>(name);
+    }
+
+    private static async Task RunAsync<TJob>(IServiceProvider provider, Occurrence occurrence, CancellationToken cancellationToken)
+        where TJob : IScheduledJob
+    {
+        var scope = provider.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            await scope.ServiceProvider.GetRequiredService<TJob>().RunAsync(occurrence, cancellationToken).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,18 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.SignalR;
+
+/// <summary>Creates the backplane before the node starts, sends its last messages before the node stops, and reports its health.</summary>
+internal sealed class BackplaneService(Backplane backplane) : IHostedService, IHealthCheck
+{
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public async Task StopAsync(CancellationToken cancellationToken) =>
+        await backplane.FlushAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
+        backplane.Running.IsCompleted ? HealthCheckResult.Unhealthy("SignalR reaches no other node, because gossip has stopped.", backplane.Running.Exception)
+        : backplane.Failures is [_, ..] failures ? HealthCheckResult.Degraded($"Messages of SignalR are waiting for {string.Join("; ", failures)}")
+        : HealthCheckResult.Healthy());
+}

@@ -1,0 +1,61 @@
+using System.Buffers.Binary;
+
+namespace Gossip.SignalR;
+
+/// <summary>The frames of one request.</summary>
+/// <param name="Session">Rises when the sender begins anew. <see cref="NoSession"/> asks the receiver to change the groups of its own connections.</param>
+/// <param name="Number">Counts the batches of the session from 0.</param>
+/// <param name="Frames">The frames.</param>
+internal sealed record Batch(long Session, long Number, List<Frame> Frames)
+{
+    public const int MessageType = 121;
+    public const long NoSession = 0;
+
+    private const int HeaderSize = 2 * sizeof(long);
+
+    public static MessagePayload Encode(long session, long number, IReadOnlyCollection<byte[]> frames)
+    {
+        var (bytes, position) = (new byte[HeaderSize + frames.Sum(static frame => frame.Length)], HeaderSize);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, session);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(sizeof(long)), number);
+        foreach (var frame in frames)
+        {
+            frame.CopyTo(bytes, position);
+            position += frame.Length;
+        }
+
+        return MessagePayload.FromBytes(bytes);
+    }
+
+    /// <exception cref="InvalidDataException">The bytes are no batch.</exception>
+    public static Batch Read(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
+            var batch = new Batch(reader.ReadInt64(), reader.ReadInt64(), []);
+            while (reader.BaseStream.Position < bytes.Length)
+            {
+                batch.Frames.Add(Frame.Read(reader));
+            }
+
+            return batch;
+        }
+        catch (Exception e) when (e is IOException or FormatException or ArgumentException)
+        {
+            throw new InvalidDataException($"This is no message of SignalR. Another library may also use the message type {MessageType}.", e);
+        }
+    }
+}
+
+/// <summary>The one byte of the reply to a <see cref="Batch"/>.</summary>
+internal enum Receipt : byte
+{
+    Applied = 1,
+
+    /// <summary>The receiver does not see the sender as a member yet.</summary>
+    NotYet,
+
+    /// <summary>The receiver has dropped the sender's connections, and needs a new session.</summary>
+    BeginAnew,
+}

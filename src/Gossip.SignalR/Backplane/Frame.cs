@@ -1,0 +1,85 @@
+using Microsoft.AspNetCore.SignalR;
+
+namespace Gossip.SignalR;
+
+internal enum FrameKind : byte
+{
+    /// <summary>The sender has now told of all connections that it had when the session began.</summary>
+    Synced = 1,
+
+    /// <summary>The id is a new connection. The names are its protocol and, if it has one, its user.</summary>
+    Connect,
+    Disconnect,
+
+    /// <summary>The id is a connection, and the names are groups.</summary>
+    Join,
+    Leave,
+
+    /// <summary>A message for the connections, users or groups that the names list. All connections have the empty name.</summary>
+    ToAll,
+    ToConnections,
+    ToUsers,
+    ToGroups,
+
+    /// <summary>A message for the connection with the id, which answers it. The name is the id of the invocation.</summary>
+    Invoke,
+
+    /// <summary>That answer, with the same id and name.</summary>
+    Result,
+}
+
+/// <summary>One thing that a node tells another about a hub.</summary>
+internal sealed record Frame(FrameKind Kind, string Hub, string Id, IReadOnlyList<string> Names)
+{
+    /// <summary>The connections that must not get the message.</summary>
+    public IReadOnlyList<string> Excluded { get; init; } = [];
+
+    /// <summary>The message, once for each protocol that the hub's clients use.</summary>
+    public IReadOnlyList<SerializedMessage> Message { get; init; } = [];
+
+    /// <exception cref="ArgumentException">A text is not valid Unicode.</exception>
+    public byte[] Encode()
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write((byte)Kind);
+        writer.Write(Hub);
+        writer.Write(Id);
+        WriteList(Names, writer.Write);
+        WriteList(Excluded, writer.Write);
+        WriteList(Message, message =>
+        {
+            writer.Write(message.ProtocolName);
+            writer.Write7BitEncodedInt(message.Serialized.Length);
+            writer.Write(message.Serialized.Span);
+        });
+        return bytes.ToArray();
+
+        void WriteList<T>(IReadOnlyList<T> items, Action<T> write)
+        {
+            writer.Write7BitEncodedInt(items.Count);
+            foreach (var item in items)
+            {
+                write(item);
+            }
+        }
+    }
+
+    public static Frame Read(BinaryReader reader)
+    {
+        var frame = new Frame((FrameKind)reader.ReadByte(), reader.ReadString(), reader.ReadString(), ReadList(reader.ReadString))
+        {
+            Excluded = ReadList(reader.ReadString),
+            Message = ReadList(() => new SerializedMessage(reader.ReadString(), reader.ReadBytes(ReadCount()))),
+        };
+        return Enum.IsDefined(frame.Kind) && (frame.Names.Count > 0 || frame.Kind is FrameKind.Synced or FrameKind.Disconnect)
+            ? frame
+            : throw new FormatException("The frame has an unknown kind, or lacks its names.");
+
+        int ReadCount() => reader.Read7BitEncodedInt() is >= 0 and var count && count <= reader.BaseStream.Length - reader.BaseStream.Position
+            ? count
+            : throw new EndOfStreamException();
+
+        T[] ReadList<T>(Func<T> read) => [.. Enumerable.Range(0, ReadCount()).Select(_ => read())];
+    }
+}

@@ -1,0 +1,35 @@
+namespace Gossip.SignalR;
+
+/// <summary>Another member, with the session in each direction. Guarded by the lock of <see cref="Backplane"/>.</summary>
+internal sealed class Peer(NodeInstance instance)
+{
+    private long _session;
+    private long _nextNumber;
+
+    public NodeInstance Instance => instance;
+
+    /// <summary>It has ended if the member has no hubs.</summary>
+    public Outbox Outbox { get; set; } = null!;
+
+    /// <summary>Completes when this node knows the member's connections, or that it has none.</summary>
+    public TaskCompletionSource Known { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The delivery of the member's last batch. The next one, and a repetition, wait for it.</summary>
+    public Task Delivering { get; set; } = Task.CompletedTask;
+
+    /// <summary>Whether the member has sent anything, which shows that it has hubs.</summary>
+    public bool HasHubs => _session != Batch.NoSession;
+
+    /// <summary>Checks the place of a batch in its session. A repetition is acknowledged, but is not new.</summary>
+    public (Receipt Receipt, bool IsNew) Admit(Batch batch)
+    {
+        if (batch.Session > _session && batch.Number == 0)
+        {
+            (_session, _nextNumber) = (batch.Session, 0);
+        }
+
+        var isNew = batch.Session == _session && batch.Number == _nextNumber;
+        _nextNumber += isNew ? 1 : 0;
+        return (batch.Session == _session && batch.Number < _nextNumber ? Receipt.Applied : Receipt.BeginAnew, isNew);
+    }
+}

@@ -1,0 +1,58 @@
+using Microsoft.AspNetCore.SignalR;
+
+namespace Gossip.SignalR;
+
+/// <summary>A client's connection to a hub, on any node. Guarded by the lock of <see cref="Backplane"/>.</summary>
+internal sealed class Connection(string id, NodeInstance node, string protocol, string? user, LocalClient? client)
+{
+    public string Id => id;
+
+    public NodeInstance Node => node;
+
+    public string Protocol => protocol;
+
+    public string? User => user;
+
+    /// <summary>Null if the connection is on another node.</summary>
+    public LocalClient? Client => client;
+
+    public HashSet<string> Groups { get; } = new(StringComparer.Ordinal);
+
+    public bool IsClosed { get; set; }
+
+    public bool Matches(string? wantedUser, string? group) =>
+        !IsClosed && (wantedUser is null || wantedUser == user) && (group is null || Groups.Contains(group));
+
+    public PresentConnection Describe() => new(id, user, node.Id);
+}
+
+/// <summary>Writes to a connection of this node. Writes keep their order, also when they are not awaited.</summary>
+internal sealed class LocalClient(HubConnectionContext context)
+{
+    /// <summary>How much of the other nodes' messages may wait for a slow client, before it holds up the messages for other clients.</summary>
+    private const int MaxWaitingBytes = 1 << 20;
+
+    private long _waiting;
+
+    public HubConnectionContext Context => context;
+
+    /// <summary>Completes at once, unless the client is far behind. SignalR closes the connection when a write fails or takes too long.</summary>
+    public Task ForwardAsync(SerializedHubMessage message, int size)
+    {
+        var writing = context.WriteAsync(message);
+        if (writing.IsCompletedSuccessfully)
+        {
+            return Task.CompletedTask;
+        }
+
+        var isFarBehind = Interlocked.Add(ref _waiting, size) > MaxWaitingBytes;
+        var finishing = FinishAsync(writing.AsTask(), size);
+        return isFarBehind ? finishing : Task.CompletedTask;
+    }
+
+    private async Task FinishAsync(Task writing, int size)
+    {
+        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Interlocked.Add(ref _waiting, -size);
+    }
+}

@@ -1,0 +1,128 @@
+using System.Collections.Immutable;
+
+namespace Gossip.SignalR;
+
+/// <summary>The connections of one hub on all nodes, by id, user and group. Guarded by the lock of <see cref="Backplane"/>.</summary>
+/// <param name="changed">Hears of each connection that came, went, or changed its groups.</param>
+internal sealed class ConnectionDirectory(Action<Connection> changed)
+{
+    private readonly Dictionary<string, Connection> _byId = new(StringComparer.Ordinal);
+    private readonly Dictionary<(FrameKind Kind, string Name), Audience> _audiences = [];
+
+    public int Count => _byId.Count;
+
+    public int LocalCount => Find(FrameKind.ToAll, "").Sum(static node => node[0].Client is null ? 0 : node.Length);
+
+    /// <summary>The protocols that clients have used. A message for another node is serialized in each.</summary>
+    public ImmutableList<string> Protocols { get; private set; } = [];
+
+    public Connection? Find(string id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>Finds the recipients of a message, in one array for each node. The arrays never change.</summary>
+    public Connection[][] Find(FrameKind kind, string name) => kind == FrameKind.ToConnections
+        ? Find(name) is { } connection ? [[connection]] : []
+        : _audiences.GetValueOrDefault((kind, name))?.ByNode ?? [];
+
+    /// <summary>Applies a node's change of one of its own connections. Returns whether it has that connection.</summary>
+    public bool Apply(NodeInstance node, Frame change, LocalClient? client)
+    {
+        var connection = Find(change.Id);
+        if (change.Kind == FrameKind.Connect && connection is null)
+        {
+            connection = _byId[change.Id] = new Connection(change.Id, node, change.Names[0], change.Names.ElementAtOrDefault(1), client);
+            Protocols = Protocols.Contains(connection.Protocol, StringComparer.Ordinal) ? Protocols : Protocols.Add(connection.Protocol);
+            Enlist(connection, Add);
+        }
+
+        if (connection is null || connection.Node != node)
+        {
+            return false;
+        }
+
+        foreach (var group in change.Kind is FrameKind.Join or FrameKind.Leave ? change.Names : [])
+        {
+            if (change.Kind == FrameKind.Join && connection.Groups.Add(group))
+            {
+                Add((FrameKind.ToGroups, group), connection);
+            }
+            else if (change.Kind == FrameKind.Leave && connection.Groups.Remove(group))
+            {
+                Remove((FrameKind.ToGroups, group), connection);
+            }
+        }
+
+        if (change.Kind == FrameKind.Disconnect)
+        {
+            _byId.Remove(connection.Id);
+            Enlist(connection, Remove);
+            connection.IsClosed = true;
+        }
+
+        changed(connection);
+        return true;
+    }
+
+    public void RemoveAll(NodeInstance node)
+    {
+        foreach (var connection in Array.Find(Find(FrameKind.ToAll, ""), connections => connections[0].Node == node) ?? [])
+        {
+            Apply(node, new Frame(FrameKind.Disconnect, "", connection.Id, []), client: null);
+        }
+    }
+
+    /// <summary>Gets the changes that tell another node of this node's connections.</summary>
+    public IEnumerable<Frame> DescribeLocal(string hub)
+    {
+        const int GroupsPerFrame = 256;
+        foreach (var connection in _byId.Values.Where(static connection => connection.Client is not null))
+        {
+            yield return Connect(hub, connection.Id, connection.Protocol, connection.User);
+            foreach (var groups in connection.Groups.Chunk(GroupsPerFrame))
+            {
+                yield return new Frame(FrameKind.Join, hub, connection.Id, groups);
+            }
+        }
+    }
+
+    public static Frame Connect(string hub, string id, string protocol, string? user) =>
+        new(FrameKind.Connect, hub, id, user is null ? [protocol] : [protocol, user]);
+
+    private static void Enlist(Connection connection, Action<(FrameKind, string), Connection> change)
+    {
+        change((FrameKind.ToAll, ""), connection);
+        if (connection.User is { } user)
+        {
+            change((FrameKind.ToUsers, user), connection);
+        }
+
+        foreach (var group in connection.Groups)
+        {
+            change((FrameKind.ToGroups, group), connection);
+        }
+    }
+
+    private void Add((FrameKind, string) name, Connection connection) =>
+        (_audiences.TryGetValue(name, out var audience) ? audience : _audiences[name] = new Audience()).Change().Add(connection);
+
+    private void Remove((FrameKind, string) name, Connection connection)
+    {
+        if (_audiences[name].Change() is var members && members.Remove(connection) && members.Count == 0)
+        {
+            _audiences.Remove(name);
+        }
+    }
+
+    private sealed class Audience
+    {
+        private readonly HashSet<Connection> _members = [];
+        private Connection[][]? _byNode;
+
+        public Connection[][] ByNode => _byNode ??= [.. _members.GroupBy(static member => member.Node).Select(static node => node.ToArray())];
+
+        public HashSet<Connection> Change()
+        {
+            _byNode = null;
+            return _members;
+        }
+    }
+}

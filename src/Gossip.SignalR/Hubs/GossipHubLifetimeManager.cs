@@ -1,0 +1,186 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+
+namespace Gossip.SignalR;
+
+/// <summary>SignalR's way to its clients: directly to those of this node, and through the backplane to the others.</summary>
+internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubProtocolResolver protocols) : HubLifetimeManager<THub>
+    where THub : Hub
+{
+    /// <summary>Half of the default limit of a request, which leaves room for the rest of the batch.</summary>
+    private const int MaxMessageBytes = 16 << 20;
+
+    private const int InvocationIdLength = 24;
+
+    private readonly HubState _hub = backplane.Hub(typeof(THub).FullName!);
+
+    public override async Task OnConnectedAsync(HubConnectionContext connection)
+    {
+        await backplane.Ready.ConfigureAwait(false);
+        var change = ConnectionDirectory.Connect(_hub.Name, connection.ConnectionId, connection.Protocol.Name, connection.UserIdentifier);
+        await backplane.AnnounceAsync(change, new LocalClient(connection)).ConfigureAwait(false);
+    }
+
+    public override Task OnDisconnectedAsync(HubConnectionContext connection) =>
+        backplane.AnnounceAsync(new Frame(FrameKind.Disconnect, _hub.Name, connection.ConnectionId, []));
+
+    public override Task AddToGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default) =>
+        ChangeGroupAsync(FrameKind.Join, connectionId, groupName, cancellationToken);
+
+    public override Task RemoveFromGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default) =>
+        ChangeGroupAsync(FrameKind.Leave, connectionId, groupName, cancellationToken);
+
+    public override Task SendAllAsync(string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendAsync(FrameKind.ToAll, [""], [], new(methodName, args), cancellationToken);
+
+    public override Task SendAllExceptAsync(
+        string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
+        SendAsync(FrameKind.ToAll, [""], excludedConnectionIds, new(methodName, args), cancellationToken);
+
+    public override Task SendConnectionAsync(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendConnectionsAsync([connectionId ?? throw new ArgumentNullException(nameof(connectionId))], methodName, args, cancellationToken);
+
+    public override Task SendConnectionsAsync(
+        IReadOnlyList<string> connectionIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendAsync(FrameKind.ToConnections, connectionIds, [], new(methodName, args), cancellationToken);
+
+    public override Task SendGroupAsync(string groupName, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendGroupExceptAsync(groupName, methodName, args, [], cancellationToken);
+
+    public override Task SendGroupExceptAsync(
+        string groupName, string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
+        SendAsync(
+            FrameKind.ToGroups, [groupName ?? throw new ArgumentNullException(nameof(groupName))], excludedConnectionIds, new(methodName, args), cancellationToken);
+
+    public override Task SendGroupsAsync(IReadOnlyList<string> groupNames, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendAsync(FrameKind.ToGroups, groupNames, [], new(methodName, args), cancellationToken);
+
+    public override Task SendUserAsync(string userId, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendUsersAsync([userId], methodName, args, cancellationToken);
+
+    public override Task SendUsersAsync(IReadOnlyList<string> userIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendAsync(FrameKind.ToUsers, userIds, [], new(methodName, args), cancellationToken);
+
+    public override async Task<T> InvokeConnectionAsync<T>(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(connectionId);
+        await backplane.Ready.ConfigureAwait(false);
+        var message = new InvocationMessage(RandomNumberGenerator.GetHexString(InvocationIdLength), methodName, args);
+        var (id, connection) = (message.InvocationId!, _hub.Find(connectionId));
+        if (connection is null || new Invocation(connection, typeof(T)) is var invocation && !_hub.TryOpen(id, invocation))
+        {
+            throw new IOException($"Connection '{connectionId}' does not exist.");
+        }
+
+        try
+        {
+            await (connection.Client?.Context.WriteAsync(message, cancellationToken).AsTask()
+                ?? SendAsync(connection.Node, new(FrameKind.Invoke, _hub.Name, connectionId, [id]) { Message = Serialize(new(message), connection.Protocol) }))
+                .ConfigureAwait(false);
+            var answer = await invocation.Answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var completion = answer as CompletionMessage ?? Parse((SerializedMessage)answer, typeof(T));
+            return completion.HasResult ? (T)completion.Result! : throw new HubException(completion.Error);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new HubException("Invocation canceled by the server."); // as SignalR does on one server
+        }
+        finally
+        {
+            _hub.Invocations.Take(id);
+        }
+    }
+
+    public override Task SetConnectionResultAsync(string connectionId, CompletionMessage result)
+    {
+        var id = result.InvocationId!;
+        if (_hub.Invocations.Find(id) is { } open && open.Connection.Id != connectionId)
+        {
+            throw new InvalidOperationException($"Connection ID '{connectionId}' is not valid for invocation ID '{id}'.");
+        }
+
+        var invocation = _hub.Invocations.Take(id);
+        invocation?.Answer.TrySetResult(result);
+        return invocation?.Caller is { } caller
+            ? SendAsync(caller, new(FrameKind.Result, _hub.Name, connectionId, [id]) { Message = Serialize(new(result), invocation.Connection.Protocol) })
+            : Task.CompletedTask;
+    }
+
+    public override bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type) =>
+        (type = _hub.Invocations.Find(invocationId)?.Type) is not null;
+
+    private async Task ChangeGroupAsync(FrameKind kind, string connectionId, string groupName, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(connectionId);
+        ArgumentNullException.ThrowIfNull(groupName);
+        await backplane.Ready.ConfigureAwait(false);
+        if (_hub.Find(connectionId) is { } connection)
+        {
+            var change = new Frame(kind, _hub.Name, connectionId, [groupName]);
+            await (connection.Client is null ? backplane.AskAsync(connection.Node, change, cancellationToken) : backplane.AnnounceAsync(change))
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>All is queued before the first wait, so calls keep their order.</summary>
+    private async Task SendAsync(
+        FrameKind kind, IReadOnlyList<string> names, IReadOnlyList<string> excluded, InvocationMessage invocation, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(names);
+        await backplane.Ready.ConfigureAwait(false);
+        var (message, skipped) = (new SerializedHubMessage(invocation), excluded.ToHashSet(StringComparer.Ordinal));
+        var found = names.Where(static name => name is not null)
+            .SelectMany(name => _hub.Find(kind, name), static (name, connections) => (Name: name, Connections: connections))
+            .Where(one => !Array.TrueForAll(one.Connections, connection => skipped.Contains(connection.Id)));
+        List<Task> waits = [];
+        foreach (var node in found.GroupBy(static one => one.Connections[0].Node))
+        {
+            if (node.First().Connections[0].Client is null)
+            {
+                var serialized = Serialize(message, _hub.Directory.Protocols);
+                waits.Add(SendAsync(node.Key, new(kind, _hub.Name, "", [.. node.Select(static one => one.Name)]) { Excluded = excluded, Message = serialized }));
+                continue;
+            }
+
+            foreach (var connection in node.SelectMany(static one => one.Connections))
+            {
+                if (!skipped.Contains(connection.Id) && connection.Client!.Context.WriteAsync(message, cancellationToken) is { IsCompletedSuccessfully: false } write)
+                {
+                    waits.Add(write.AsTask());
+                }
+            }
+        }
+
+        await Task.WhenAll(waits).ConfigureAwait(false);
+    }
+
+    private Task SendAsync(NodeInstance node, Frame frame) => frame.Encode() is { Length: <= MaxMessageBytes } encoded
+        ? backplane.SendAsync(node, encoded)
+        : throw new ArgumentException("A message for a client of another node has more than 16 MiB. Send it in parts.", nameof(frame));
+
+    private SerializedMessage[] Serialize(SerializedHubMessage message, params IEnumerable<string> names) =>
+        [.. names.Select(name => new SerializedMessage(name, message.GetSerializedMessage(Protocol(name))))];
+
+    private IHubProtocol Protocol(string name) => protocols.GetProtocol(name, supportedProtocols: null)
+        ?? throw new InvalidOperationException($"Clients of {_hub.Name} on another node use the protocol '{name}'. Add it to SignalR on this node, too.");
+
+    private CompletionMessage Parse(SerializedMessage answer, Type type)
+    {
+        var bytes = new ReadOnlySequence<byte>(answer.Serialized);
+        return Protocol(answer.ProtocolName).TryParseMessage(ref bytes, new ResultBinder(type), out var message) && message is CompletionMessage completion
+            ? completion
+            : throw new HubException("The client's result could not be read.");
+    }
+
+    private sealed class ResultBinder(Type type) : IInvocationBinder
+    {
+        public Type GetReturnType(string invocationId) => type;
+
+        public IReadOnlyList<Type> GetParameterTypes(string methodName) => [];
+
+        public Type GetStreamItemType(string streamId) => type;
+    }
+}

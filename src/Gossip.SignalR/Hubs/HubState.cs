@@ -1,0 +1,95 @@
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+
+namespace Gossip.SignalR;
+
+/// <summary>What this node knows of one hub, whether or not it serves that hub. It delivers the other nodes' messages to this node's clients.</summary>
+internal sealed class HubState
+{
+    private readonly Backplane _backplane;
+
+    public HubState(string name, Backplane backplane) => (Name, _backplane, Directory) = (name, backplane, new ConnectionDirectory(OnChanged));
+
+    /// <summary>Raised under the backplane's lock.</summary>
+    public event Action<Connection>? Changed;
+
+    public string Name { get; }
+
+    public ConnectionDirectory Directory { get; }
+
+    public Invocations Invocations { get; } = new();
+
+    /// <inheritdoc cref="ConnectionDirectory.Find(FrameKind, string)"/>
+    public Connection[][] Find(FrameKind kind, string name)
+    {
+        lock (_backplane.Gate)
+        {
+            return Directory.Find(kind, name);
+        }
+    }
+
+    public Connection? Find(string id) => Find(FrameKind.ToConnections, id) is [[var connection]] ? connection : null;
+
+    /// <summary>Registers a call, unless its connection has just closed.</summary>
+    public bool TryOpen(string id, Invocation invocation)
+    {
+        lock (_backplane.Gate)
+        {
+            if (!invocation.Connection.IsClosed)
+            {
+                Invocations.Add(id, invocation);
+            }
+
+            return !invocation.Connection.IsClosed;
+        }
+    }
+
+    public Task DeliverAsync(NodeInstance from, Frame frame)
+    {
+        switch (frame.Kind)
+        {
+            case FrameKind.Result when frame.Message is [var result] && Invocations.Find(frame.Names[0])?.Connection.Node == from:
+                Invocations.Take(frame.Names[0])?.Answer.TrySetResult(result);
+                return Task.CompletedTask;
+            case FrameKind.Invoke when Find(frame.Id) is { Client: not null } connection
+                && TryOpen(frame.Names[0], new Invocation(connection, typeof(RawResult)) { Caller = from }):
+                return ForwardAsync(frame with { Kind = FrameKind.ToConnections, Names = [frame.Id] });
+            case FrameKind.Result or FrameKind.Invoke:
+                return Task.CompletedTask; // the caller has given up, or hears that the connection has closed
+            default:
+                return ForwardAsync(frame);
+        }
+    }
+
+    private Task ForwardAsync(Frame frame)
+    {
+        var (message, excluded) = (new SerializedHubMessage(frame.Message), frame.Excluded.ToHashSet(StringComparer.Ordinal));
+        var sizes = frame.Message.DistinctBy(static one => one.ProtocolName, StringComparer.Ordinal)
+            .ToDictionary(static one => one.ProtocolName, static one => one.Serialized.Length, StringComparer.Ordinal);
+        List<Task> waits = [];
+        foreach (var name in frame.Names)
+        {
+            foreach (var connection in Array.Find(Find(frame.Kind, name), static node => node[0].Client is not null) ?? [])
+            {
+                // The sender lacks the protocol of a client only if it sent before that client had connected.
+                if (!excluded.Contains(connection.Id) && sizes.TryGetValue(connection.Protocol, out var size)
+                    && connection.Client!.ForwardAsync(message, size) is { IsCompleted: false } wait)
+                {
+                    waits.Add(wait);
+                }
+            }
+        }
+
+        return Task.WhenAll(waits);
+    }
+
+    private void OnChanged(Connection connection)
+    {
+        if (connection.IsClosed)
+        {
+            Invocations.FailAll(other => other == connection);
+        }
+
+        Changed?.Invoke(connection);
+    }
+}

@@ -1,0 +1,69 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.SignalR;
+
+namespace Gossip.SignalR;
+
+internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub>
+    where THub : Hub
+{
+    private readonly HubState _hub = backplane.Hub(typeof(THub).FullName!);
+
+    public IReadOnlyList<PresentConnection> List(string? user = null, string? group = null)
+    {
+        lock (backplane.Gate)
+        {
+            return [.. Find(user, group).Select(static connection => connection.Describe())];
+        }
+    }
+
+    public async IAsyncEnumerable<PresenceChange> WatchAsync(
+        string? user = null, string? group = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        // Only what the reader has heard of, and what differs from that, is kept. So a slow reader takes no more memory than there are connections.
+        HashSet<Connection> told = [], differing = [];
+        var signal = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+        lock (backplane.Gate)
+        {
+            differing.UnionWith(Find(user, group));
+            _hub.Changed += OnChanged;
+        }
+
+        try
+        {
+            do
+            {
+                foreach (var change in TakeChanges())
+                {
+                    yield return change;
+                }
+            }
+            while (await signal.Reader.ReadAsync(cancellationToken).ConfigureAwait(false));
+        }
+        finally
+        {
+            _hub.Changed -= OnChanged;
+        }
+
+        void OnChanged(Connection connection) =>
+            _ = connection.Matches(user, group) == told.Contains(connection) ? differing.Remove(connection) : differing.Add(connection) && signal.Writer.TryWrite(true);
+
+        // Departures come first, because a connection whose node was cut off returns with the same id.
+        List<PresenceChange> TakeChanges()
+        {
+            lock (backplane.Gate)
+            {
+                List<PresenceChange> changes =
+                    [.. differing.Select(one => new PresenceChange(one.Describe(), !told.Contains(one))).OrderBy(static change => change.IsPresent)];
+                told.SymmetricExceptWith(differing);
+                differing.Clear();
+                return changes;
+            }
+        }
+    }
+
+    private IEnumerable<Connection> Find(string? user, string? group) =>
+        _hub.Directory.Find(user is not null ? FrameKind.ToUsers : group is not null ? FrameKind.ToGroups : FrameKind.ToAll, user ?? group ?? "")
+            .SelectMany(static node => node)
+            .Where(connection => connection.Matches(user, group));
+}
