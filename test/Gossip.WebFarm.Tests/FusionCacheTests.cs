@@ -1,0 +1,58 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using Gossip.Fusion;
+using Gossip.Testing;
+using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+using ZiggyCreatures.Caching.Fusion;
+
+namespace Gossip.WebFarm.Tests;
+
+public sealed class FusionCacheTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Removal_reaches_the_same_cache_on_another_node_and_no_other_cache()
+    {
+        await using var cluster = new LocalCluster();
+        var local = new FusionCacheEntryOptions(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true };
+        var (first, second) = (await StartAsync(), await StartAsync());
+        await cluster.FormedAsync();
+        await second.GetCache("prices").SetAsync("tea", 3, local, token: Token);
+        await second.GetCache("stock").SetAsync("tea", 9, local, token: Token);
+
+        await first.GetCache("prices").RemoveAsync("tea", token: Token);
+        await Awaiting.UntilAsync(async () => !(await second.GetCache("prices").TryGetAsync<int>("tea", token: Token)).HasValue);
+        Assert.Equal(9, await second.GetCache("stock").GetOrDefaultAsync<int>("tea", token: Token));
+
+        async Task<IFusionCacheProvider> StartAsync() => (await cluster.AddWebAsync(static builder =>
+        {
+            builder.Services.AddFusionCache("prices").WithGossipBackplane();
+            builder.Services.AddFusionCache("stock").WithGossipBackplane();
+        })).Get<IFusionCacheProvider>();
+    }
+
+    [Fact]
+    public async Task Node_that_was_cut_off_gets_the_notifications_that_it_missed()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        using var meter = new Meter("fusion");
+        using var sender = new NotificationBus(cluster["a"], cluster["a"].Messages, meter, NullLogger.Instance, cluster.Time);
+        using var receiver = new NotificationBus(cluster["b"], cluster["b"].Messages, meter, NullLogger.Instance, cluster.Time);
+        ConcurrentQueue<byte> received = [];
+        receiver.Subscribe(this, "prices", bytes => new(Task.Run(() => received.Enqueue(bytes[0]), Token)));
+        await sender.StartAsync(Token);
+
+        cluster.Cut("b");
+        await cluster.UntilAsync(() => cluster["a"].View.Find(cluster.IdOf("b"))?.State == MemberState.Dead, cancellationToken: Token);
+        await cluster.RunAsync(sender.PublishAsync("prices", [7], Token), Token);
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
+        Assert.Empty(received);
+        cluster.Heal();
+        await cluster.UntilAsync(() => received.Contains((byte)7), cancellationToken: Token);
+    }
+}
