@@ -6,14 +6,14 @@ using Everyday.Bench.Sides;
 namespace Everyday.Bench;
 
 /// <summary>The role of one process. Number 0 makes the calls. <paramref name="Home"/> is the directory of the store, or empty.</summary>
-internal sealed record AgentSettings(SystemName System, int Number, int[] Ports, string Key, string Home)
+internal sealed record AgentSettings(SystemName System, int Number, int[] Ports, string Key, string Home, Suite Suite)
 {
     public static AgentSettings Parse(string[] words) =>
-        new(Enum.Parse<SystemName>(words[0]), ParseNumber(words[1]), [.. words[2].Split(',').Select(ParseNumber)], words[3], words[4]);
+        new(Enum.Parse<SystemName>(words[0]), ParseNumber(words[1]), [.. words[2].Split(',').Select(ParseNumber)], words[3], words[4], Enum.Parse<Suite>(words[5]));
 
     public static int ParseNumber(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-    public string[] ToArguments() => [System.ToString(), $"{Number}", string.Join(',', Ports), Key, Home];
+    public string[] ToArguments() => [System.ToString(), $"{Number}", string.Join(',', Ports), Key, Home, Suite.ToString()];
 }
 
 /// <summary>A process that calls or receives. It answers each line of its input on the main thread, so a busy pool does not delay a count.</summary>
@@ -25,6 +25,7 @@ internal static class Agent
     {
         Side side = settings.System switch
         {
+            _ when settings.Suite == Suite.Farm => new FarmSide(),
             SystemName.Nats => new NatsSide(),
             SystemName.Redis => new RedisSide(),
             SystemName.Etcd => new EtcdSide(),

@@ -7,7 +7,7 @@ using Samples;
 namespace Everyday.Bench;
 
 /// <summary>Starts the processes of each system once, and lets the systems take turns at each row, so that they meet the same machine.</summary>
-internal sealed class Campaign(int runs, bool hasStore, CancellationToken token) : IDisposable
+internal sealed class Campaign(int runs, Suite suite, CancellationToken token) : IDisposable
 {
     private const int RestartWriters = 4;
 
@@ -50,6 +50,11 @@ internal sealed class Campaign(int runs, bool hasStore, CancellationToken token)
             await ReportFullStoreAsync(full);
         }
 
+        if (suite == Suite.Farm && _agents.TryGetValue(SystemName.Gossip, out var servers))
+        {
+            await ReportFullCacheAsync(servers);
+        }
+
         Console.WriteLine($"\n{_failures} calls failed.");
         return _failures == 0;
 
@@ -84,14 +89,18 @@ internal sealed class Campaign(int runs, bool hasStore, CancellationToken token)
         await Task.Delay(Measured, token);
         var after = await Task.WhenAll(counting.Select(CountAsync));
         _failures += long.Parse(await AskAsync(agents[0], "stop"), CultureInfo.InvariantCulture);
-        await Task.Delay(Lead, token); // for what is still on its way
+        for (var (last, now) = (-1L, 0L); now != last; (last, now) = (now, (await Task.WhenAll(counting.Select(CountAsync))).Sum(static one => one.Count)))
+        {
+            await Task.Delay(Lead, token); // for what is still on its way
+        }
+
         return before.Zip(after, static (from, to) => (to.Count - from.Count) / Stopwatch.GetElapsedTime(from.At, to.At).TotalSeconds).Min();
     }
 
     /// <summary>Measures the heaps, and then restarts each voter as soon as the one before it reads again, while another voter writes.</summary>
     private async Task ReportFullStoreAsync(Process[] voters)
     {
-        var heaps = await Task.WhenAll(voters.Select(async voter => double.Parse(await AskAsync(voter, "heap"), CultureInfo.InvariantCulture)));
+        var heaps = await HeapsAsync(voters);
         Console.WriteLine($"\nThe largest heap of a voter is {heaps.Max() / (1 << 20):0} MiB, or {heaps.Max() / GossipSide.FullBytes:0.0} times the data (goal: at most 4).");
         List<string> restarts = [];
         for (var i = 0; i < voters.Length; i++)
@@ -109,6 +118,26 @@ internal sealed class Campaign(int runs, bool hasStore, CancellationToken token)
 
         Console.WriteLine($"The slowest write while each voter restarts: {string.Join(", ", restarts)} (goal: below 1000 ms).");
     }
+
+    /// <summary>Writes until each server has been given ten times its budget, and compares the heaps.</summary>
+    private async Task ReportFullCacheAsync(Process[] servers)
+    {
+        const int Copies = 2;
+        var before = await HeapsAsync(servers);
+        var end = (await CountAsync(servers[0])).Count + (10L * FarmSide.CacheBudget * servers.Length / Copies / FarmSide.ValueSize);
+        await AskAsync(servers[0], $"start {Work.CacheFill} 64");
+        while ((await CountAsync(servers[0])).Count < end)
+        {
+            await Task.Delay(Lead, token);
+        }
+
+        _failures += long.Parse(await AskAsync(servers[0], "stop"), CultureInfo.InvariantCulture);
+        var growth = (await HeapsAsync(servers)).Zip(before, static (to, from) => to - from).Max();
+        Console.WriteLine($"\nAfter ten times its budget of {FarmSide.CacheBudget >> 20} MiB, a server's heap has grown by at most {growth / (1 << 20):0.0} MiB.");
+    }
+
+    private Task<double[]> HeapsAsync(Process[] agents) =>
+        Task.WhenAll(agents.Select(async agent => double.Parse(await AskAsync(agent, "heap"), CultureInfo.InvariantCulture)));
 
     private async Task<(long Count, long At)> CountAsync(Process agent)
     {
@@ -134,11 +163,11 @@ internal sealed class Campaign(int runs, bool hasStore, CancellationToken token)
 
         await Servers.WaitAsync(system, ports[0], token).WaitAsync(Patience, token);
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-        var count = system == SystemName.Etcd ? 1 : hasStore ? 3 : 4;
+        var count = system == SystemName.Etcd ? 1 : suite == Suite.Messages ? 4 : 3;
         Process[] agents =
         [
             .. Enumerable.Range(0, count).Select(number => Start(
-                Environment.ProcessPath!, [Agent.Verb, .. new AgentSettings(system, number, ports[..count], key, hasStore ? home : "").ToArguments()], isServer: false)),
+                Environment.ProcessPath!, [Agent.Verb, .. new AgentSettings(system, number, ports[..count], key, suite == Suite.Store ? home : "", suite).ToArguments()], isServer: false)),
         ];
         await Task.WhenAll(agents.Select(CountAsync));
         return agents;

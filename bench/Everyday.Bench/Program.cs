@@ -10,11 +10,12 @@ if (args is [Agent.Verb, ..])
 }
 
 var runs = DefaultRuns;
-if (args is not ([] or ["messages" or "store", ..]) || args.Length > 3 || (args.Length > 1 && !(int.TryParse(args[1], CultureInfo.InvariantCulture, out runs) && runs > 0)))
+if (args is not ([] or ["messages" or "store" or "farm", ..]) || args.Length > 3 || (args.Length > 1 && !(int.TryParse(args[1], CultureInfo.InvariantCulture, out runs) && runs > 0)))
 {
     await Console.Error.WriteLineAsync("""
         messages [RUNS [TEXT]]   topics, messages and requests, beside NATS and Redis (needs nats-server and redis-server)
         store [RUNS [TEXT]]      the store, beside etcd (needs etcd)
+        farm [RUNS [TEXT]]       the cache and SignalR, beside Microsoft's providers for Redis (needs redis-server)
 
         TEXT chooses the rows whose name contains it. The exit code is 1 if a measurement failed.
         """);
@@ -28,8 +29,9 @@ Console.CancelKeyPress += (_, e) =>
     interrupt.Cancel();
 };
 
-var rows = (args is ["store", ..] ? Row.Store : Row.Messages).Where(row => row.Name.Contains(args.ElementAtOrDefault(2) ?? "", StringComparison.Ordinal));
-using var campaign = new Campaign(runs, hasStore: args is ["store", ..], interrupt.Token);
+var suite = args.Length == 0 ? Suite.Messages : Enum.Parse<Suite>(args[0], ignoreCase: true);
+var rows = Row.Of(suite).Where(row => row.Name.Contains(args.ElementAtOrDefault(2) ?? "", StringComparison.Ordinal));
+using var campaign = new Campaign(runs, suite, interrupt.Token);
 try
 {
     return await campaign.RunAsync(rows) ? 0 : 1;

@@ -1,5 +1,13 @@
 namespace Everyday.Bench;
 
+/// <summary>The groups of rows, each with its own processes.</summary>
+internal enum Suite
+{
+    Messages,
+    Store,
+    Farm,
+}
+
 /// <summary>The systems that are measured.</summary>
 internal enum SystemName
 {
@@ -29,6 +37,12 @@ internal enum Work
     RequestRecord,
     Set,
     Get,
+    CacheGet,
+    CacheSet,
+    CacheFill,
+    HybridRemove,
+    ToGroup,
+    ToUser,
 }
 
 /// <summary>One line of the result. <paramref name="Goal"/> is the least ratio to the peer, or 0 for none. To a full store, it is the greatest.</summary>
@@ -60,12 +74,27 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
         new("`SetAsync`, 64 at a time, beside a full store", Work.Set, 64, SystemName.GossipFull, 1.5),
     ];
 
+    public static Row[] Farm { get; } =
+    [
+        new("cache, read 1 KiB, one at a time", Work.CacheGet, 1, SystemName.Redis, 0.8),
+        new("cache, read 1 KiB, 64 at a time", Work.CacheGet, 64, SystemName.Redis, 0.8),
+        new("cache, write 1 KiB, one at a time", Work.CacheSet, 1, SystemName.Redis, 0.8),
+        new("cache, write 1 KiB, 64 at a time", Work.CacheSet, 64, SystemName.Redis, 0.8),
+        new("`HybridCache.RemoveAsync`, one at a time", Work.HybridRemove, 1, SystemName.Redis, 0),
+        new("SignalR, to a group of 1000 connections", Work.ToGroup, 1, SystemName.Redis, 0.8),
+        new("SignalR, to one user, each awaited", Work.ToUser, 1, SystemName.Redis, 0.8),
+        new("SignalR, to one user, 64 at a time", Work.ToUser, 64, SystemName.Redis, 0.8),
+    ];
+
+    public static Row[] Of(Suite suite) => suite == Suite.Store ? Store : suite == Suite.Farm ? Farm : Messages;
+
     public bool IsMissedBy(double ratio) => Peer == SystemName.GossipFull ? ratio > Goal : ratio < Goal;
 
     /// <summary>The number of receivers that count the messages. Calls that have a reply are counted by the caller instead.</summary>
     public int Receivers => Work switch
     {
-        Work.Request or Work.RequestRecord or Work.Set or Work.Get => 0,
+        Work.Request or Work.RequestRecord or Work.Set or Work.Get or Work.CacheGet or Work.CacheSet or Work.HybridRemove => 0,
+        Work.ToGroup => 2,
         Work.PublishToThree => 3,
         _ => 1,
     };
