@@ -79,12 +79,14 @@ internal readonly struct WireWriter(int size)
 }
 
 /// <summary>Reads what <see cref="WireWriter"/> wrote. Throws <see cref="InvalidDataException"/> for anything else.</summary>
-internal struct WireReader(ReadOnlyMemory<byte> bytes)
+internal struct WireReader(ReadOnlyMemory<byte> message)
 {
     /// <summary>Leaves room to add times and to count stamps up.</summary>
     private const long Large = long.MaxValue / 2;
 
-    public readonly bool HasMore => !bytes.IsEmpty;
+    private ReadOnlyMemory<byte> _rest = message;
+
+    public readonly bool HasMore => !_rest.IsEmpty;
 
     public long Number() => BinaryPrimitives.ReadInt64LittleEndian(Take(sizeof(long)).Span);
 
@@ -99,7 +101,7 @@ internal struct WireReader(ReadOnlyMemory<byte> bytes)
     public CacheItem Item()
     {
         var (key, stamp, lifetime, sliding, idle) = (Text(), Stamp(), Number(0, long.MaxValue), Number(0, long.MaxValue), Number(-Large, Large));
-        var tags = Number(0, bytes.Length / sizeof(long)) is > 0 and var count ? new string[count] : [];
+        var tags = Number(0, _rest.Length / sizeof(long)) is > 0 and var count ? new string[count] : [];
         for (var i = 0; i < tags.Length; i++)
         {
             tags[i] = Text();
@@ -113,8 +115,8 @@ internal struct WireReader(ReadOnlyMemory<byte> bytes)
 
     private ReadOnlyMemory<byte> Take(long length)
     {
-        var taken = (ulong)length <= (ulong)bytes.Length ? bytes[..(int)length] : throw Malformed();
-        bytes = bytes[taken.Length..];
+        var taken = (ulong)length <= (ulong)_rest.Length ? _rest[..(int)length] : throw Malformed();
+        _rest = _rest[taken.Length..];
         return taken;
     }
 }

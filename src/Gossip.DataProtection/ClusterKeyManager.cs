@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.DataProtection;
 
 /// <summary>Adds to ASP.NET Core's key manager what several instances need: one of them creates a key, and all hear of each change. Thread-safe.</summary>
-internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthCheck
+internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, IDisposable
 {
     private const string LockName = StoreRepository.Prefix + "create";
 
@@ -113,6 +113,8 @@ internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthC
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
         _failure is not { Error: var error } ? HealthCheckResult.Healthy()
         : new(_known.Count > 0 ? HealthStatus.Degraded : HealthStatus.Unhealthy, $"The keys of Data Protection could not be read. {error.Message}", error));
+
+    public void Dispose() => Interlocked.Exchange(ref _changed, new()).Dispose(); // a late renewal still needs a token
 
     [LoggerMessage(940, LogLevel.Warning, "The store could not say whether it has the key {Key} of Data Protection, so the data with that key is refused.")]
     private static partial void LogLookupFailed(ILogger logger, Guid key, Exception error);

@@ -16,7 +16,7 @@ public static class GossipFusionCacheBuilderExtensions
     public static IFusionCacheBuilder WithGossipBackplane(this IFusionCacheBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.AddGossip().AddMetrics().AddLogging().TryAddSingleton(static provider => new NotificationBus(
+        builder.Services.AddGossip().AddMetrics().TryAddSingleton(static provider => new NotificationBus(
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),

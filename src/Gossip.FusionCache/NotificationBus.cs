@@ -97,7 +97,10 @@ internal sealed partial class NotificationBus : BackgroundService
     {
         foreach (var (_, subscriber) in _subscribers)
         {
-            await (subscriber.Channel == channel ? subscriber.Receive(bytes) : default).ConfigureAwait(false);
+            if (subscriber.Channel == channel)
+            {
+                await subscriber.Receive(bytes).ConfigureAwait(false);
+            }
         }
     }
 

@@ -33,7 +33,7 @@ public static class GossipScheduleServiceCollectionExtensions
             throw new ArgumentException($"There is already a schedule '{name}'. Give this one another ScheduleOptions.Name.", nameof(options));
         }
 
-        services.AddGossip().AddMetrics().AddLogging().TryAddScoped<TJob>();
+        services.AddGossip().AddMetrics().TryAddScoped<TJob>();
         services.PostConfigure<GossipOptions>(static gossip => gossip.Table ??= new TableOptions());
         services.AddKeyedSingleton(name, (provider, _) => new ScheduleRunner(
             name,

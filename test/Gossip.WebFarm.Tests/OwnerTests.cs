@@ -48,9 +48,9 @@ public sealed class OwnerTests
         foreach (var (node, key) in cluster.Nodes.Values.SelectMany(static node => Keys.Take(8).Select(key => (node, key))))
         {
             var owners = cluster["a"].View.GetOwners("worker").Find(key, 2).Select(static owner => owner.Id).ToList();
-            var reply = await cluster.RunAsync(node.Messages.RequestAsync(Target.Owner(key, "worker"), Type, default, Token), Token);
-            var sent = await cluster.RunAsync(node.Messages.SendAsync(Target.Owners(key, 2, "worker"), Type, default, Token).AsTask(), Token);
-            var each = await cluster.RunAsync(node.Messages.RequestEachAsync(Target.Owners(key, 2, "worker"), Type, default, null, Token).ToListAsync(Token).AsTask(), Token);
+            var reply = await cluster.RunAsync(node.Messages.RequestAsync(Target.Owner(key, "worker"), Type, MessagePayload.Empty, Token), Token);
+            var sent = await cluster.RunAsync(node.Messages.SendAsync(Target.Owners(key, 2, "worker"), Type, MessagePayload.Empty, Token).AsTask(), Token);
+            var each = await cluster.RunAsync(node.Messages.RequestEachAsync(Target.Owners(key, 2, "worker"), Type, MessagePayload.Empty, null, Token).ToListAsync(Token).AsTask(), Token);
             Assert.Equal($"{node.Id} {owners[0]}", reply.ReadText());
             Assert.Equal(owners, sent.Targets.Where(static one => one.Succeeded).Select(static one => one.Target.Id));
             Assert.Equal(2, each.Count(static one => one.Succeeded));
@@ -73,9 +73,9 @@ public sealed class OwnerTests
         });
         await Assert.ThrowsAsync<RequestTimeoutException>(() => AskAsync(Type + 1));
         await cluster.RunAsync(cancelled.Task, Token);
-        Assert.True((await messages.SendAsync(Target.Owner("key", "nobody"), Type, default, Token)).IsEmpty);
+        Assert.True((await messages.SendAsync(Target.Owner("key", "nobody"), Type, MessagePayload.Empty, Token)).IsEmpty);
 
-        Task AskAsync(int type) => cluster.RunAsync(messages.RequestAsync(Target.Owner("key"), type, default, Token), Token);
+        Task AskAsync(int type) => cluster.RunAsync(messages.RequestAsync(Target.Owner("key"), type, MessagePayload.Empty, Token), Token);
     }
 
     [Fact]

@@ -16,6 +16,8 @@ internal sealed class Backplane : IDisposable
     /// <summary>Longer than the cluster needs to declare a lost host dead.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    private static readonly byte[] Synced = new Frame(FrameKind.Synced, "", "", []).Encode();
+
     private readonly Dictionary<string, HubState> _hubs = new(StringComparer.Ordinal);
     private readonly Dictionary<NodeInstance, Peer> _peers = [];
     private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -193,11 +195,12 @@ internal sealed class Backplane : IDisposable
     private void BeginSession(Peer peer)
     {
         var outbox = peer.Outbox = new Outbox(peer.Instance.Id, ++_lastSession, _messages, _time);
-        foreach (var frame in _hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name)).Append(new(FrameKind.Synced, "", "", [])))
+        foreach (var frame in _hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name)))
         {
             outbox.Add(frame.Encode());
         }
 
+        outbox.Add(Synced);
         _ = FollowAsync(peer, outbox);
     }
 
@@ -252,6 +255,11 @@ internal sealed class Backplane : IDisposable
             if (peer.Admit(batch) is (var receipt, false))
             {
                 return (receipt, peer.Delivering);
+            }
+
+            if (batch.Number == 0)
+            {
+                peer.Outbox.Add(Synced); // if the sender has forgotten this node's connections, only its answer shows that
             }
 
             (earlier, peer.Delivering) = (peer.Delivering, applied.Task);

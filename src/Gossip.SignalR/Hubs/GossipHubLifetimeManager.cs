@@ -84,9 +84,9 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
             var completion = answer as CompletionMessage ?? Parse((SerializedMessage)answer, typeof(T));
             return completion.HasResult ? (T)completion.Result! : throw new HubException(completion.Error);
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException e) when (cancellationToken.IsCancellationRequested)
         {
-            throw new HubException("Invocation canceled by the server."); // as SignalR does on one server
+            throw new HubException("Invocation canceled by the server.", e); // as SignalR does on one server
         }
         finally
         {
@@ -147,9 +147,10 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
 
             foreach (var connection in node.SelectMany(static one => one.Connections))
             {
-                if (!skipped.Contains(connection.Id) && connection.Client!.Context.WriteAsync(message, cancellationToken) is { IsCompletedSuccessfully: false } write)
+                if (!skipped.Contains(connection.Id)
+                    && connection.Client!.Context.WriteAsync(message, cancellationToken).AsTask() is { IsCompletedSuccessfully: false } write)
                 {
-                    waits.Add(write.AsTask());
+                    waits.Add(write);
                 }
             }
         }

@@ -10,8 +10,8 @@ internal sealed class HubState
 
     public HubState(string name, Backplane backplane) => (Name, _backplane, Directory) = (name, backplane, new ConnectionDirectory(OnChanged));
 
-    /// <summary>Raised under the backplane's lock.</summary>
-    public event Action<Connection>? Changed;
+    /// <summary>They hear of each change of a connection. Guarded by the backplane's lock, and called under it.</summary>
+    public List<Action<Connection>> Watchers { get; } = [];
 
     public string Name { get; }
 
@@ -90,6 +90,6 @@ internal sealed class HubState
             Invocations.FailAll(other => other == connection);
         }
 
-        Changed?.Invoke(connection);
+        Watchers.ForEach(watcher => watcher(connection));
     }
 }

@@ -26,7 +26,7 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
         lock (backplane.Gate)
         {
             differing.UnionWith(Find(user, group));
-            _hub.Changed += OnChanged;
+            _hub.Watchers.Add(OnChanged);
         }
 
         try
@@ -42,11 +42,23 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
         }
         finally
         {
-            _hub.Changed -= OnChanged;
+            lock (backplane.Gate)
+            {
+                _hub.Watchers.Remove(OnChanged);
+            }
         }
 
-        void OnChanged(Connection connection) =>
-            _ = connection.Matches(user, group) == told.Contains(connection) ? differing.Remove(connection) : differing.Add(connection) && signal.Writer.TryWrite(true);
+        void OnChanged(Connection connection)
+        {
+            if (connection.Matches(user, group) == told.Contains(connection))
+            {
+                differing.Remove(connection);
+            }
+            else if (differing.Add(connection))
+            {
+                signal.Writer.TryWrite(true);
+            }
+        }
 
         // Departures come first, because a connection whose node was cut off returns with the same id.
         List<PresenceChange> TakeChanges()

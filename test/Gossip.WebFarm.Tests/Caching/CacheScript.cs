@@ -15,7 +15,7 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
 {
     private static readonly IServiceProvider Serializers = new ServiceCollection().AddHybridCache().Services.BuildServiceProvider();
 
-    private readonly Dictionary<string, CacheNode> _nodes = [];
+    private readonly SortedDictionary<string, CacheNode> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HybridCache> _hybrids = [];
     private readonly Meter _meter = new("cache-script");
 

@@ -107,10 +107,10 @@ public sealed class GossipHybridCacheTests
     private static Task<string?> GetAsync(CacheScript script, string node, string? computed, HybridCacheEntryOptions? options = null) =>
         script.Cluster.RunAsync(script.Hybrid(node).GetOrCreateAsync("key", _ => ValueTask.FromResult(computed), options, ["tag"], Token).AsTask(), Token);
 
-    private static Task ChangeAsync(HybridCache cache, string way) => (way switch
+    private static Task ChangeAsync(HybridCache cache, string way) => way switch
     {
-        "key" => cache.RemoveAsync("key", Token),
-        "overwrite" => cache.SetAsync("key", "new", cancellationToken: Token),
-        _ => cache.RemoveByTagAsync(way == "tag" ? "tag" : "*", Token),
-    }).AsTask();
+        "key" => cache.RemoveAsync("key", Token).AsTask(),
+        "overwrite" => cache.SetAsync("key", "new", cancellationToken: Token).AsTask(),
+        _ => cache.RemoveByTagAsync(way == "tag" ? "tag" : "*", Token).AsTask(),
+    };
 }
