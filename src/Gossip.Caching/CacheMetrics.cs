@@ -46,7 +46,7 @@ internal static partial class CacheLog
     [LoggerMessage(900, LogLevel.Information, "The cache dropped {Count} entries that may have changed while this node was cut off from {Node}.")]
     public static partial void DroppedMissed(this ILogger logger, int count, string node);
 
-    [LoggerMessage(901, LogLevel.Warning, "This node stops before it has handed over its entries of the cache. Those without another copy are lost. {Obstacle}")]
+    [LoggerMessage(901, LogLevel.Warning, "This node stops before it has handed over its cache. Entries without another copy are lost. {Obstacle}")]
     public static partial void NotHandedOver(this ILogger logger, string obstacle);
 
     [LoggerMessage(902, LogLevel.Warning, "HybridCache answers with a computed value, and does not store it.")]

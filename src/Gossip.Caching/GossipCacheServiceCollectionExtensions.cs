@@ -56,7 +56,7 @@ public static class GossipCacheServiceCollectionExtensions
         services.AddHealthChecks().AddCheck<CacheNode>("gossip-cache", tags: ["ready"]);
     }
 
-    /// <summary>MVC, <c>AddOutputCache</c> and <c>AddHybridCache</c> register their defaults only if there is none, so the order of the calls is free.</summary>
+    /// <summary>MVC, <c>AddOutputCache</c> and <c>AddHybridCache</c> add their defaults only if there is none, so the calls may come in any order.</summary>
     private static void AddAdapters(IServiceCollection services)
     {
         services.AddHybridCache(); // for its options and serializers

@@ -86,7 +86,8 @@ internal sealed partial class NotificationBus : BackgroundService
     private async Task SendAsync(Target target, Notification notification, CancellationToken cancellationToken)
     {
         var options = new SendOptions { Headers = new Dictionary<string, string>(StringComparer.Ordinal) { [ChannelHeader] = notification.Channel } };
-        var result = await _messages.SendAsync(target, MessageType, MessagePayload.FromBytes(notification.Bytes), options, cancellationToken).ConfigureAwait(false);
+        var payload = MessagePayload.FromBytes(notification.Bytes);
+        var result = await _messages.SendAsync(target, MessageType, payload, options, cancellationToken).ConfigureAwait(false);
         if (result.Targets.RemoveAll(static one => one.Outcome is SendOutcome.Handled or SendOutcome.NoHandler or SendOutcome.Left) is [var failure, ..])
         {
             throw new GossipException($"{failure.Target.Id.DisplayName} may have missed a change of FusionCache: {failure.Outcome}. {failure.Error}");

@@ -30,7 +30,8 @@ public static class GossipDiscoveryServiceCollectionExtensions
             .Validate(
                 static options => options.Urls.All(static url => url is { IsAbsoluteUri: true, Scheme: "http" or "https", PathAndQuery: "/" }),
                 "Each of GossipDiscoveryOptions.Urls must begin with http:// or https://, and have no path.")
-            .Validate(static options => options.DrainTime is { Ticks: >= 0, TotalMinutes: <= 1 }, "GossipDiscoveryOptions.DrainTime must be from 0 to 1 minute.")
+            .Validate(
+                static options => options.DrainTime is { Ticks: >= 0, TotalMinutes: <= 1 }, "GossipDiscoveryOptions.DrainTime must be from 0 to 1 minute.")
             .ValidateOnStart();
         services.AddSingleton(static provider => new MemberUrls(
             provider.GetRequiredService<IGossipMembers>(),

@@ -29,12 +29,14 @@ internal sealed class MemberUrls : BackgroundService
 
     public static string KeyOf(string scheme) => $"url.{scheme}";
 
-    /// <summary>Finds the URLs of the members with a tag, for the first scheme that any of them offers. Suspected members count only if none is alive.</summary>
+    /// <summary>Finds the URLs of the members with a tag, for the first scheme that any offers. Suspected members count only if none is alive.</summary>
     public List<Uri> Find(string tag, IReadOnlyList<string> schemes)
     {
         var tagged = _members.View.Members.Where(member => member.Tags.Contains(tag, StringComparer.OrdinalIgnoreCase)).ToList(); // host names have no case
         return new[] { MemberState.Alive, MemberState.Suspect }
-            .SelectMany(_ => schemes.Count > 0 ? schemes : Schemes, (state, scheme) => tagged.Where(member => member.State == state).Select(one => UrlOf(one, scheme)))
+            .SelectMany(
+                _ => schemes.Count > 0 ? schemes : Schemes,
+                (state, scheme) => tagged.Where(member => member.State == state).Select(one => UrlOf(one, scheme)))
             .Select(static urls => urls.OfType<Uri>().ToList())
             .FirstOrDefault(static urls => urls.Count > 0) ?? [];
     }

@@ -228,8 +228,9 @@ internal sealed class Backplane : IDisposable
     private async ValueTask<MessagePayload> ReceiveAsync(MessageContext request, CancellationToken cancellationToken)
     {
         var batch = Batch.Read(request.Payload.Encoded);
+        var groupChanges = batch.Frames.Where(static frame => frame.Kind is FrameKind.Join or FrameKind.Leave);
         var (receipt, applying) = batch.Session == Batch.NoSession
-            ? (Receipt.Applied, Task.WhenAll(batch.Frames.Where(static frame => frame.Kind is FrameKind.Join or FrameKind.Leave).Select(one => AnnounceAsync(one))))
+            ? (Receipt.Applied, Task.WhenAll(groupChanges.Select(change => AnnounceAsync(change))))
             : Admit(request.Sender, batch);
         await applying.WaitAsync(cancellationToken).ConfigureAwait(false);
         return MessagePayload.FromBytes(new[] { (byte)receipt });

@@ -52,8 +52,9 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
 
     public override Task SendGroupExceptAsync(
         string groupName, string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
-        SendAsync(
-            FrameKind.ToGroups, [groupName ?? throw new ArgumentNullException(nameof(groupName))], excludedConnectionIds, new(methodName, args), cancellationToken);
+        groupName is null
+            ? throw new ArgumentNullException(nameof(groupName))
+            : SendAsync(FrameKind.ToGroups, [groupName], excludedConnectionIds, new(methodName, args), cancellationToken);
 
     public override Task SendGroupsAsync(IReadOnlyList<string> groupNames, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
         SendAsync(FrameKind.ToGroups, groupNames, [], new(methodName, args), cancellationToken);
@@ -140,8 +141,8 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
         {
             if (node.First().Connections[0].Client is null)
             {
-                var serialized = Serialize(message, _hub.Directory.Protocols);
-                waits.Add(SendAsync(node.Key, new(kind, _hub.Name, "", [.. node.Select(static one => one.Name)]) { Excluded = excluded, Message = serialized }));
+                var frame = new Frame(kind, _hub.Name, "", [.. node.Select(static one => one.Name)]) { Excluded = excluded };
+                waits.Add(SendAsync(node.Key, frame with { Message = Serialize(message, _hub.Directory.Protocols) }));
                 continue;
             }
 

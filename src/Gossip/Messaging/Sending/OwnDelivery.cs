@@ -3,7 +3,7 @@ using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
-/// <summary>Gives a message or request to a handler of this node, as if it had arrived from another one. Only an owner of a key gets its own messages.</summary>
+/// <summary>Gives a message or request to a handler of this node, as if it had arrived from another one.</summary>
 internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
 {
     private long _lastId;
@@ -39,7 +39,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         return answer is null ? new Answer(SendOutcome.Sent) : await WaitAsync(answer, cancellation, timeout, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Waits for the answer of one of this node's handlers. Cancels the handler of a request when the wait ends without one, or the node stops.</summary>
+    /// <summary>Waits for the answer of one of this node's handlers. Cancels a request's handler when the wait ends without one, or the node stops.</summary>
     public async Task<Answer> WaitAsync(OwnAnswer answer, CancellationTokenSource? handling, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var onStop = handling is null
