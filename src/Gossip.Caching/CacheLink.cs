@@ -26,7 +26,7 @@ internal sealed class CacheLink(IGossipMessaging messages, TimeSpan timeout, Tim
         {
             return new(default, e);
         }
-        catch (InvalidDataException e)
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested) // the application's middleware may throw anything
         {
             return new(default, new GossipCacheException($"{member.Name}: {e.Message}", e));
         }

@@ -37,10 +37,10 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
 
     public RoundKeeper Rounds { get; }
 
-    /// <summary>Comes before the web server and the gossip node stop, so the last requests still use the cache.</summary>
+    /// <summary>Comes before the web server and the gossip node stop. The node goes on using the other nodes' entries until it leaves.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        if (Rounds.Round.Members.IsEmpty || _running.IsCompleted)
+        if (Rounds.Round.Members.IsEmpty || Rounds.HasEnded)
         {
             return;
         }

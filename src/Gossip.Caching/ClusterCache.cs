@@ -64,20 +64,21 @@ internal sealed class ClusterCache(
 
     /// <summary>Stores a value that was computed after a miss, unless its key or a tag was written since the computation began.</summary>
     /// <returns>Whether the value is still current.</returns>
-    public async Task<bool> TryFillAsync(CacheItem item, Mark since, CancellationToken cancellationToken)
+    public async Task<bool> TryFillAsync(CacheItem item, Mark since, bool isEverywhere, CancellationToken cancellationToken)
     {
         Check(item);
         var round = rounds.Round;
-        if (round.Id != since.Round || HasChanged(item.Key, item.Tags, since))
+        if (round.Id != since.Round || !table.TryReserve(round.Id, item with { Stamp = since.Stamp }, since.Position))
         {
             return false;
         }
 
         metrics.CountWrite();
-        return await TryWriteAsync(round, item with { Stamp = since.Stamp }, isEverywhere: false, cancellationToken).ConfigureAwait(false) is (0, null);
+        return await TryWriteAsync(round, item with { Stamp = since.Stamp }, isEverywhere, cancellationToken).ConfigureAwait(false) is (0, null);
     }
 
-    public bool HasChanged(string key, string[] tags, Mark since) => table.HasChanged(since.Round, key, tags, since.Position);
+    /// <inheritdoc cref="EntryTable.IsWritten"/>
+    public bool IsWritten(string[] keys, Mark since) => table.IsWritten(keys, since.Position);
 
     /// <inheritdoc cref="EntryTable.KeepLocalCopy"/>
     public void KeepLocalCopy(in CacheItem item, Mark since) => table.KeepLocalCopy(since.Round, item, since.Position);
@@ -187,15 +188,16 @@ internal sealed class ClusterCache(
 
     private Task PauseAsync(long start, GossipException error, CancellationToken cancellationToken)
     {
-        if (error is not GossipStoppedException && time.GetElapsedTime(start) < timeout)
+        var hasEnded = error is GossipStoppedException || rounds.HasEnded;
+        if (!hasEnded && time.GetElapsedTime(start) < timeout)
         {
             return link.PauseAsync(cancellationToken);
         }
 
         metrics.CountFailure();
         throw new GossipCacheException(
-            error is GossipStoppedException
-                ? "The cache cannot be used, because the gossip node has stopped."
+            hasEnded
+                ? "The cache cannot be used, because the gossip node has left the cluster or has stopped."
                 : $"The cache did not reach its nodes within {timeout.TotalSeconds} s. {rounds.Obstacle ?? error.Message}",
             error);
     }
@@ -205,7 +207,7 @@ internal sealed class ClusterCache(
         while (true)
         {
             var last = Volatile.Read(ref _lastStamp);
-            var next = ((Math.Max(Math.Max(last, after), time.GetUtcNow().UtcTicks) / StampStep) + 1) * StampStep + _stampSuffix;
+            var next = ((Math.Max(Math.Max(last, after), Math.Max(table.HighestStamp, time.GetUtcNow().UtcTicks)) / StampStep) + 1) * StampStep + _stampSuffix;
             if (Interlocked.CompareExchange(ref _lastStamp, next, last) == last)
             {
                 return next;

@@ -39,6 +39,8 @@ public static class GossipCacheServiceCollectionExtensions
     private static void AddNode(IServiceCollection services)
     {
         services.AddGossip().AddMetrics().AddLogging();
+        services.AddOptions<GossipOptions>().Validate(
+            static node => !node.Client, "The cache works only on members of the cluster. Remove Gossip:Client.");
         services.AddOptions<GossipCacheOptions>()
             .BindConfiguration(GossipCacheOptions.SectionName, static binder => binder.ErrorOnUnknownConfiguration = true)
             .Validate(static options => options.MaxBytes >= GossipCacheOptions.MinBytes, "GossipCache:MaxBytes must be at least 8388608 (8 MiB).")

@@ -73,6 +73,8 @@ internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthC
         }
     }
 
+    public bool IsRevoked(Guid id) => _known.Any(key => key.KeyId == id && key.IsRevoked);
+
     /// <summary>Finds a key that the key ring lacks, because another instance has only just created it.</summary>
     public IKey? FindNew(Guid id)
     {

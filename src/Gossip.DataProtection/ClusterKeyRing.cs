@@ -21,6 +21,7 @@ internal sealed class ClusterKeyRing(IKeyRingProvider rings, ClusterKeyManager k
         {
             if (ring.GetAuthenticatedEncryptorByKeyId(keyId, out isRevoked) is { } known)
             {
+                isRevoked |= keys.IsRevoked(keyId);
                 return known;
             }
 

@@ -30,11 +30,12 @@ internal sealed class KeyWatcher(IGossipStore store, ClusterKeyManager keys, IKe
         {
             if (isDue)
             {
+                keys.GetAllKeys(); // after a failure, ASP.NET Core keeps its ring for two minutes, so revocations must not depend on it
                 keys.OnChanged();
                 rings.GetCurrentKeyRing();
             }
         }
-#pragma warning disable CA1031 // ASP.NET Core has logged it, and the health check shows it
+#pragma warning disable CA1031 // the health check shows it
         catch (Exception)
 #pragma warning restore CA1031
         {

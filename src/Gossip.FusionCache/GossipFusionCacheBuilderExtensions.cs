@@ -22,6 +22,8 @@ public static class GossipFusionCacheBuilderExtensions
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.FusionCache"),
             TimeProvider.System));
+        builder.Services.AddOptions<GossipOptions>().Validate(
+            static node => !node.Client, "FusionCache's backplane works only on members of the cluster. Remove Gossip:Client.");
         builder.Services.AddHostedService(static provider => provider.GetRequiredService<NotificationBus>());
         return builder.WithBackplane(static provider => new GossipBackplane(provider.GetRequiredService<NotificationBus>()));
     }

@@ -12,6 +12,9 @@ internal sealed partial class NotificationBus : BackgroundService
     private const string ChannelHeader = "channel";
     private const int MaxKept = 4096;
 
+    /// <summary>All other members repeat theirs at the same time, into one handler's queue.</summary>
+    private const int RepeatedAtOnce = 16;
+
     /// <summary>A member misses notifications from before it is declared dead, too.</summary>
     private static readonly TimeSpan Detection = TimeSpan.FromMinutes(1);
 
@@ -57,7 +60,7 @@ internal sealed partial class NotificationBus : BackgroundService
             }
             else if (deaths.Remove(change.Member.Id, out var death) && change.Current is { IsPresent: true } back && back.Instance == change.Previous?.Instance)
             {
-                await RepeatAsync(back, death, stoppingToken).ConfigureAwait(false);
+                _ = RepeatAsync(back, death, stoppingToken); // not awaited, or the watch could miss another return
             }
         }
     }
@@ -71,7 +74,11 @@ internal sealed partial class NotificationBus : BackgroundService
         var missed = _kept.Where(notification => _time.GetElapsedTime(notification.At, death) < Detection).ToList();
         try
         {
-            await Task.WhenAll(missed.Select(notification => SendAsync(Target.Node(member.Id), notification, cancellationToken))).ConfigureAwait(false);
+            foreach (var some in missed.Chunk(RepeatedAtOnce))
+            {
+                await Task.WhenAll(some.Select(notification => SendAsync(Target.Node(member.Id), notification, cancellationToken))).ConfigureAwait(false);
+            }
+
             if (missed.Count >= MaxKept)
             {
                 LogMissed(_logger, member.Name, null);

@@ -27,6 +27,8 @@ public static class GossipSignalRBuilderExtensions
         }
 
         services.AddGossip().AddMetrics().AddLogging();
+        services.AddOptions<GossipOptions>().Validate(
+            static node => !node.Client, "SignalR works only on members of the cluster. Remove Gossip:Client.");
         services.AddSingleton(static provider => new Backplane(
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),

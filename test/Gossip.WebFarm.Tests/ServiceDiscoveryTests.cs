@@ -94,5 +94,9 @@ public sealed class ServiceDiscoveryTests
                     options.DrainTime = drains == false ? default : options.DrainTime;
                 })
                 .AddHealthChecks().AddCheck("own", () => isReady?.Invoke() != false ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(), ["serving"]),
-            app => app.MapGet("/", () => name));
+            app =>
+            {
+                app.MapGet("/", () => name);
+                _ = name == "old-1" ? GossipWebEndpoint.Create(app.Services) : null; // such a node stops before its server
+            });
 }

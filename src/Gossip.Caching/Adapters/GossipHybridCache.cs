@@ -67,21 +67,29 @@ internal sealed class GossipHybridCache(ClusterCache cache, HybridValues values,
     private async ValueTask<T> LoadSharedAsync<TState, T>(
         CacheItem wanted, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, HybridCacheEntryOptions? options, CancellationToken token)
     {
-        var now = cache.Now;
-        var loaded = await _loads.RunAsync(
-            (wanted.Key, FlagsOf(options)),
-            now,
-            began => began.Round != now.Round || (now.Round != Round.None && cache.HasChanged(wanted.Key, wanted.Tags, began)),
-            shared => LoadAsync(wanted, now, async () => values.Write(wanted, await factory(state, shared).ConfigureAwait(false)), options, shared),
-            token).ConfigureAwait(false);
-        return loaded is { } item ? values.Read<T>(item) : default!;
+        while (true)
+        {
+            var now = cache.Now;
+            var (loaded, began) = await _loads.RunAsync(
+                (wanted.Key, FlagsOf(options)),
+                now,
+                earlier => earlier.Round != now.Round || cache.IsWritten([wanted.Key, .. wanted.Tags], earlier),
+                shared => LoadAsync(wanted, now, async () => values.Write(wanted, await factory(state, shared).ConfigureAwait(false)), options, shared),
+                token).ConfigureAwait(false);
+
+            // Another caller's load may have brought a value with other tags than this caller's.
+            if (loaded is not { } item || began == now || !cache.IsWritten(item.Tags, began))
+            {
+                return loaded is { } current ? values.Read<T>(current) : default!;
+            }
+        }
     }
 
     /// <summary>Reads the value from its owners, or else computes it. A failure of the cache does not fail the call.</summary>
     private async Task<CacheItem?> LoadAsync(
         CacheItem wanted, Mark began, Func<Task<CacheItem>> compute, HybridCacheEntryOptions? options, CancellationToken cancellationToken)
     {
-        var flags = FlagsOf(options);
+        var (flags, isMissing) = (FlagsOf(options), false);
         try
         {
             if (!flags.HasFlag(DisableDistributedCacheRead) && await cache.ReadAsync(wanted.Key, cancellationToken).ConfigureAwait(false) is { } found)
@@ -89,6 +97,8 @@ internal sealed class GossipHybridCache(ClusterCache cache, HybridValues values,
                 KeepLocalCopy(found, began, options);
                 return found;
             }
+
+            isMissing = !flags.HasFlag(DisableDistributedCacheRead);
         }
         catch (GossipCacheException e)
         {
@@ -104,7 +114,8 @@ internal sealed class GossipHybridCache(ClusterCache cache, HybridValues values,
         var item = await compute().ConfigureAwait(false);
         try
         {
-            if (flags.HasFlag(DisableDistributedCacheWrite) || await cache.TryFillAsync(item, began, cancellationToken).ConfigureAwait(false))
+            // A value that may replace another one must also reach the local copies.
+            if (flags.HasFlag(DisableDistributedCacheWrite) || await cache.TryFillAsync(item, began, !isMissing, cancellationToken).ConfigureAwait(false))
             {
                 KeepLocalCopy(item with { Stamp = began.Stamp }, began, options);
             }

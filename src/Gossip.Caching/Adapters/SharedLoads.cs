@@ -11,7 +11,7 @@ internal sealed class SharedLoads<TKey>
     /// <param name="isOutdated">Whether a load that began at a moment may bring a value that has since been removed.</param>
     /// <param name="load">Loads the value.</param>
     /// <param name="cancellationToken">Ends this caller's wait.</param>
-    public async Task<CacheItem?> RunAsync(
+    public async Task<(CacheItem? Item, Mark Began)> RunAsync(
         TKey key, Mark now, Func<Mark, bool> isOutdated, Func<CancellationToken, Task<CacheItem?>> load, CancellationToken cancellationToken)
     {
         Load? shared;
@@ -27,7 +27,7 @@ internal sealed class SharedLoads<TKey>
 
         try
         {
-            return await shared.Result.Value.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return (await shared.Result.Value.WaitAsync(cancellationToken).ConfigureAwait(false), shared.Began);
         }
         finally
         {

@@ -32,6 +32,9 @@ internal sealed class EntryTable(long maxBytes, TimeProvider time)
     /// <summary>The number of writes so far. Pass it to <see cref="HasChanged"/> later.</summary>
     public long Position => _journal.Position;
 
+    /// <summary>The highest stamp that was written here. This node's own stamps stay above it.</summary>
+    public long HighestStamp { get; private set; }
+
     private TimeSpan Now => time.GetElapsedTime(_start);
 
     /// <summary>Refuses the calls of earlier rounds from now on. Drops the local copies, because their owners may have changed unseen.</summary>
@@ -78,15 +81,18 @@ internal sealed class EntryTable(long maxBytes, TimeProvider time)
             }
 
             var later = 0L;
+            HighestStamp = Math.Max(HighestStamp, item.Stamp);
             foreach (var tagged in _tagged.GetValueOrDefault(item.Key)?.ToArray() ?? [])
             {
                 later = Math.Max(later, tagged.Stamp); // a local copy of it is only refused by a removal with a higher stamp
                 Remove(tagged);
             }
 
-            if (StampOf(item.Key) >= item.Stamp)
+            // An equal stamp is that of the same write, which was reserved or copied here.
+            if (_entries.GetValueOrDefault(item.Key) is { } existing
+                && (existing.Stamp > item.Stamp || (existing.Stamp == item.Stamp && !existing.IsLocalCopy)))
             {
-                return (Outcome.Later, Math.Max(later, StampOf(item.Key)));
+                return (Outcome.Later, Math.Max(later, existing.Stamp));
             }
 
             // After a later removal of one of its tags, the write still replaces the old value.
@@ -100,20 +106,61 @@ internal sealed class EntryTable(long maxBytes, TimeProvider time)
     }
 
     /// <summary>Takes over an entry from its previous owner, unless its key was written in this round.</summary>
-    public Outcome TakeOver(ulong round, in CacheItem item) => Adopt(round, item, since: null);
+    public Outcome TakeOver(ulong round, in CacheItem item)
+    {
+        lock (_gate)
+        {
+            var (now, existing) = (Now, _entries.GetValueOrDefault(item.Key));
+            if (!HasChanged(round, item.Key, item.Tags, _roundStart) && (existing is not { HasValue: true, IsLocalCopy: false } || existing.IsExpired(now)))
+            {
+                // In a full table, it only displaces entries that were used longer ago.
+                Put(new CacheEntry(item, now) { Position = PositionOf(item.Key) }, isRecent: item.Idle <= _byUse.Last?.Value.ToItem(now).Idle);
+            }
 
-    /// <summary>Keeps a local copy of a value that was read or computed, unless its key was written meanwhile.</summary>
-    public void KeepLocalCopy(ulong round, in CacheItem item, long since) => Adopt(round, item, since);
+            return IsCurrent(round) ? Outcome.Done : Outcome.OtherRound;
+        }
+    }
 
-    /// <summary>Whether a key or one of its tags may have been written since a <see cref="Position"/>.</summary>
+    /// <summary>Keeps a local copy of a value that was read or computed, unless its key or a tag was written meanwhile.</summary>
+    public void KeepLocalCopy(ulong round, in CacheItem item, long since)
+    {
+        lock (_gate)
+        {
+            if (_entries.GetValueOrDefault(item.Key) is not { HasValue: true, IsLocalCopy: false })
+            {
+                TryPutLocal(round, item, since);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Notes the stamp of a computed value before it is sent, unless its key or a tag was written meanwhile. A removal that comes here later then learns
+    /// that it must be repeated above that stamp.
+    /// </summary>
+    public bool TryReserve(ulong round, in CacheItem item, long since)
+    {
+        lock (_gate)
+        {
+            return TryPutLocal(round, item with { Value = null, Lifetime = RemovalLifetime }, since);
+        }
+    }
+
+    /// <summary>Whether the round has ended, or a key or one of its tags may have been written since a <see cref="Position"/>.</summary>
     public bool HasChanged(ulong round, string key, string[] tags, long since)
     {
         lock (_gate)
         {
-            return !IsCurrent(round) || IsWritten(key) || Array.Exists(tags, IsWritten);
+            return !IsCurrent(round) || PositionOf(key) > since || IsWritten(tags, since);
         }
+    }
 
-        bool IsWritten(string name) => (_entries.GetValueOrDefault(name)?.Position ?? _forgotten[Slot(name)]) > since;
+    /// <summary>Whether one of some keys may have been written since a <see cref="Position"/>.</summary>
+    public bool IsWritten(string[] keys, long since)
+    {
+        lock (_gate)
+        {
+            return Array.Exists(keys, key => PositionOf(key) > since);
+        }
     }
 
     /// <inheritdoc cref="WriteJournal.Since"/>
@@ -137,12 +184,12 @@ internal sealed class EntryTable(long maxBytes, TimeProvider time)
         bool IsWritten(string name) => written?.Contains(KeySpace.Hash(name)) != false;
     }
 
-    /// <summary>Lists the keys to hand over, the most recently used first.</summary>
+    /// <summary>Lists the keys to hand over, the most recently used last.</summary>
     public string[] Keys()
     {
         lock (_gate)
         {
-            return [.. _byUse.Where(static entry => entry is { HasValue: true, IsLocalCopy: false }).Select(static entry => entry.Key)];
+            return [.. _byUse.Where(static entry => entry is { HasValue: true, IsLocalCopy: false }).Select(static entry => entry.Key).Reverse()];
         }
     }
 
@@ -185,24 +232,18 @@ internal sealed class EntryTable(long maxBytes, TimeProvider time)
 
     private long StampOfTags(in CacheItem item) => item.Tags.Length == 0 ? 0 : item.Tags.Max(StampOf);
 
-    private Outcome Adopt(ulong round, in CacheItem item, long? since)
+    private long PositionOf(string key) => _entries.GetValueOrDefault(key)?.Position ?? _forgotten[Slot(key)];
+
+    /// <summary>The stamps catch a write that is under way, and came here before it reached the owner that answered.</summary>
+    private bool TryPutLocal(ulong round, in CacheItem item, long since)
     {
-        lock (_gate)
+        if (HasChanged(round, item.Key, item.Tags, since) || StampOf(item.Key) > item.Stamp || (item.Tags.Length > 0 && StampOfTags(item) >= item.Stamp))
         {
-            var existing = _entries.GetValueOrDefault(item.Key);
-            var isKnown = existing is { HasValue: true } && !existing.IsExpired(Now) && (since is not null || !existing.IsLocalCopy);
-
-            // A write that is under way may have come here before it reached the owner that answered.
-            var isOvertaken = since is not null && (StampOf(item.Key) > item.Stamp || StampOfTags(item) >= item.Stamp);
-            if (!isKnown && !isOvertaken && !HasChanged(round, item.Key, item.Tags, since ?? _roundStart))
-            {
-                // What is handed over arrives in the order of its use, and must not push out newer writes.
-                var position = existing?.Position ?? _forgotten[Slot(item.Key)];
-                Put(new CacheEntry(item, Now) { Position = position, IsLocalCopy = since is not null }, isRecent: since is not null);
-            }
-
-            return IsCurrent(round) ? Outcome.Done : Outcome.OtherRound;
+            return false;
         }
+
+        Put(new CacheEntry(item, Now) { Position = PositionOf(item.Key), IsLocalCopy = true }, isRecent: true);
+        return true;
     }
 
     private void Put(CacheEntry entry, bool isRecent)

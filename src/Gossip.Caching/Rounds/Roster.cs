@@ -25,6 +25,9 @@ internal sealed class Roster(EntryTable table, int copies)
 
     public Round Round { get; private set; } = Round.BeforeStart;
 
+    /// <summary>Whether this node has left the cluster. It hears of no more writes, so it must serve nothing.</summary>
+    public bool HasEnded { get; private set; }
+
     /// <summary>The other nodes of the cache.</summary>
     public IEnumerable<ClusterMember> Others => _members.Where(static member => !member.IsLocal);
 
@@ -39,12 +42,18 @@ internal sealed class Roster(EntryTable table, int copies)
             return;
         }
 
-        _view = view;
+        (_view, HasEnded) = (view, view.Local.State is not (MemberState.Alive or MemberState.Suspect));
         foreach (var instance in _peers.Keys.Where(instance => view.Find(instance.Id)?.Instance != instance).ToList())
         {
             _peers.Remove(instance);
         }
 
+        Update();
+    }
+
+    public void OnStopped()
+    {
+        HasEnded = true;
         Update();
     }
 
@@ -81,7 +90,7 @@ internal sealed class Roster(EntryTable table, int copies)
 
     /// <summary>Gets the status that a node still needs, or null.</summary>
     public NodeStatus? StatusFor(NodeInstance to) => _peers.GetValueOrDefault(to) is { IsMember: true } peer && peer.Acknowledged < _own.Version
-        ? _own with { Missed = peer.MissedFrom is not { } position ? [] : peer.IsStranger && _isJournalPartial ? null : table.WrittenSince(position) }
+        ? _own with { Missed = MissedBy(peer) }
         : null;
 
     public void OnAcknowledged(NodeInstance by, NodeStatus sent)
@@ -91,7 +100,7 @@ internal sealed class Roster(EntryTable table, int copies)
             peer.Acknowledged = sent.Version;
             if (sent.Epoch == _own.Epoch)
             {
-                (peer.MissedFrom, peer.IsStranger) = (null, false);
+                (peer.MissedFrom, peer.IsStranger, peer.Witnesses, peer.HasLostWitness) = (null, false, [], false);
             }
         }
     }
@@ -123,6 +132,10 @@ internal sealed class Roster(EntryTable table, int copies)
 
     private static string Name(ClusterMember member) => $"{member.Id}.{member.Instance.Generation}";
 
+    private ulong[]? MissedBy(Peer peer) => peer.MissedFrom is not { } position ? []
+        : peer.HasLostWitness || (peer.IsStranger && _isJournalPartial) ? null
+        : table.WrittenSince(position);
+
     private Peer PeerOf(NodeInstance instance) => _peers.TryGetValue(instance, out var peer) ? peer : _peers[instance] = new Peer();
 
     private NodeStatus? StatusOf(ClusterMember member) => member.IsLocal ? _own : _peers.GetValueOrDefault(member.Instance)?.Status;
@@ -134,14 +147,14 @@ internal sealed class Roster(EntryTable table, int copies)
             return;
         }
 
-        _members = [.. _view.Members.Where(member =>
+        _members = HasEnded ? [] : [.. _view.Members.Where(member =>
             member.IsLocal || (member.State is MemberState.Alive or MemberState.Suspect && !PeerOf(member.Instance).HasNoCache))];
         if (Hash(_members.Select(Name)) is var fingerprint && fingerprint != _own.Fingerprint)
         {
             OnNewMembers(fingerprint);
         }
 
-        var id = Disagreeing.Any() ? Round.None : Hash(_members.Select(member => $"{Name(member)}.{StatusOf(member)!.Epoch}"));
+        var id = HasEnded || Disagreeing.Any() ? Round.None : Hash(_members.Select(member => $"{Name(member)}.{StatusOf(member)!.Epoch}"));
         if (id != Round.Id)
         {
             table.BeginRound(id);
@@ -168,12 +181,18 @@ internal sealed class Roster(EntryTable table, int copies)
             }
 
             peer.IsMember = instances.Contains(instance);
+            peer.HasLostWitness |= !peer.Witnesses.All(witness => instances.Contains(witness.Instance));
         }
     }
 
     /// <summary>While all nodes stop, they keep the entries for their last requests.</summary>
     private Round CreateRound(ulong id)
     {
+        foreach (var absent in _peers.Values.Where(static peer => peer is { IsMember: false, IsStranger: false }))
+        {
+            absent.Witnesses = _members;
+        }
+
         var keepers = _members.RemoveAll(member => StatusOf(member)!.Copies == 0);
         var most = Math.Max(1, _members.Max(member => StatusOf(member)!.Copies));
         var round = new Round(id, _members, new KeyOwners(keepers.IsEmpty ? _members : keepers), most, IsSettled: false);
@@ -209,6 +228,11 @@ internal sealed class Roster(EntryTable table, int copies)
 
         /// <summary>The position in the journal from which it may have missed writes, or null.</summary>
         public long? MissedFrom { get; set; } = 0;
+
+        /// <summary>The nodes of the last round without it. Each knows a part of what it has missed.</summary>
+        public ImmutableArray<ClusterMember> Witnesses { get; set; } = [];
+
+        public bool HasLostWitness { get; set; }
 
         /// <summary>Whether it has never been told of this node's writes.</summary>
         public bool IsStranger { get; set; } = true;

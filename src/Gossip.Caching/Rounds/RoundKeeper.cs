@@ -13,6 +13,9 @@ internal sealed class RoundKeeper(IGossipMembers members, CacheLink link, Roster
 
     public Round Round => _round;
 
+    /// <inheritdoc cref="Roster.HasEnded"/>
+    public bool HasEnded => roster.HasEnded;
+
     /// <summary>Says why there is no round, and what to do. Null if there is one.</summary>
     public string? Obstacle
     {
@@ -21,6 +24,7 @@ internal sealed class RoundKeeper(IGossipMembers members, CacheLink link, Roster
             lock (_gate)
             {
                 return _round.Id != Round.None ? null
+                    : roster.HasEnded ? "The gossip node has left the cluster."
                     : roster.Disagreeing.Select(static member => member.Name).ToList() is [_, ..] names
                         ? $"These members do not answer, or see other members than this node: {string.Join(", ", names)}. 'gossip doctor' looks for the cause."
                         : "The gossip node has not started. Use the cache only once the host runs.";
@@ -31,9 +35,16 @@ internal sealed class RoundKeeper(IGossipMembers members, CacheLink link, Roster
     public async Task RunAsync(CancellationToken stopping)
     {
         _stopping = stopping;
-        await foreach (var _ in members.WatchAsync(stopping).ConfigureAwait(false))
+        try
         {
-            Change(roster => roster.OnView(members.View));
+            await foreach (var _ in members.WatchAsync(stopping).ConfigureAwait(false))
+            {
+                Change(roster => roster.OnView(members.View));
+            }
+        }
+        finally
+        {
+            Change(static roster => roster.OnStopped());
         }
     }
 

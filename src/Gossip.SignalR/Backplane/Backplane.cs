@@ -13,6 +13,9 @@ internal sealed class Backplane : IDisposable
     private const int WaitBytes = 4 << 20;
     private const int DropBytes = 64 << 20;
 
+    /// <summary>A change waits for batches, so changes must leave most of a node's handlers free.</summary>
+    private const int GroupChangesAtOnce = 32;
+
     /// <summary>Longer than the cluster needs to declare a lost host dead.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
@@ -27,27 +30,30 @@ internal sealed class Backplane : IDisposable
     private readonly SignalRMetrics _metrics;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
-    private readonly IDisposable _handler;
+    private readonly IDisposable[] _handlers;
+    private readonly StartGate _start = new();
+    private readonly SemaphoreSlim _asking = new(GroupChangesAtOnce);
     private long _lastSession;
 
     public Backplane(IGossipMembers members, IGossipMessaging messages, Meter meter, ILogger logger, TimeProvider time)
     {
         (_members, _messages, _logger, _time, _metrics) = (members, messages, logger, time, new SignalRMetrics(meter, CountConnections));
-        _handler = messages.HandleRequest(Batch.MessageType, ReceiveAsync);
-        Ready = GetReadyAsync();
+        _handlers =
+        [
+            messages.HandleRequest(Batch.MessageType, ReceiveAsync),
+            messages.HandleRequest(Batch.GroupChangeType, ChangeGroupsAsync, new() { MaxConcurrency = GroupChangesAtOnce }),
+        ];
+        _ = OpenAsync();
         Running = WatchAsync();
     }
 
     /// <summary>Guards the peers and all hubs, so that a session gets each change once: in its beginning, or after it.</summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>Completes when this node knows the connections of the members that it joined. Before that, a message would miss them.</summary>
-    public Task Ready { get; }
-
     /// <summary>Completes when the gossip node stops.</summary>
     public Task Running { get; }
 
-    public NodeInstance Self => _members.View.Local.Instance;
+    public NodeId Self => _members.View.Local.Id;
 
     /// <summary>The members that do not take this node's frames, each with the reason.</summary>
     public List<string> Failures => Locked(() => _peers.Values
@@ -57,13 +63,17 @@ internal sealed class Backplane : IDisposable
 
     public HubState Hub(string name) => Locked(() => _hubs.TryGetValue(name, out var hub) ? hub : _hubs[name] = new HubState(name, this));
 
+    /// <summary>Starts a call when this node knows the connections of the members that it joined. Before that, a message would miss them.</summary>
+    public Task WhenReadyAsync(Func<Task> call) =>
+        _start.IsOpen ? call() : _joined.Task.IsCompleted ? _start.RunAsync(call) : WithPatienceAsync(_start.RunAsync(call));
+
     /// <summary>Changes one of this node's connections. Completes when all nodes know of it, so that their later messages take it into account.</summary>
     public Task AnnounceAsync(Frame change, LocalClient? client = null)
     {
         var (hub, encoded) = (Hub(change.Hub), change.Encode());
         lock (Gate)
         {
-            if (hub.Directory.Apply(Self, change, client))
+            if (hub.Directory.Apply(Connection.Here, change, client))
             {
                 foreach (var peer in _peers.Values)
                 {
@@ -100,21 +110,29 @@ internal sealed class Backplane : IDisposable
     {
         var request = Batch.Encode(Batch.NoSession, 0, [change.Encode()]);
         await WithPatienceAsync(Locked(() => _peers.GetValueOrDefault(node)?.Outbox.FlushAsync() ?? Task.CompletedTask)).ConfigureAwait(false);
+        await _asking.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await _messages.RequestAsync(node.Id, Batch.MessageType, request, new() { Timeout = 2 * Patience }, cancellationToken).ConfigureAwait(false);
+            await _messages.RequestAsync(node.Id, Batch.GroupChangeType, request, new() { Timeout = 2 * Patience }, cancellationToken).ConfigureAwait(false);
         }
-        catch (GossipException) when (_members.View.Find(node.Id) is not { State: MemberState.Alive or MemberState.Suspect } member || member.Instance != node)
+        catch (GossipException) when (_members.View.Find(node.Id) is not { } member || !IsPeer(member) || member.Instance != node)
         {
             // The connection has gone with its node.
+        }
+        finally
+        {
+            _asking.Release();
         }
     }
 
     public void Dispose()
     {
         _stopping.Cancel(); // not disposed, because the container disposes this object once for each of its registrations
-        _handler.Dispose();
+        Array.ForEach(_handlers, static handler => handler.Dispose());
     }
+
+    /// <summary>A member that is leaving takes no more requests.</summary>
+    private static bool IsPeer(ClusterMember member) => member is { IsLocal: false, State: MemberState.Alive or MemberState.Suspect };
 
     private T Locked<T>(Func<T> read)
     {
@@ -139,10 +157,11 @@ internal sealed class Backplane : IDisposable
         }
     }
 
-    private async Task GetReadyAsync()
+    private async Task OpenAsync()
     {
-        await WithPatienceAsync(_joined.Task).ConfigureAwait(false);
+        await _joined.Task.ConfigureAwait(false);
         await WithPatienceAsync(Task.WhenAll(Locked(() => _peers.Values.Select(static peer => peer.Known.Task).ToList()))).ConfigureAwait(false);
+        _start.Open();
     }
 
     private async Task WatchAsync()
@@ -153,7 +172,7 @@ internal sealed class Backplane : IDisposable
             {
                 if (_members.View is { Local.State: not MemberState.Joining } view)
                 {
-                    SetPeers(view.Present.Where(static member => !member.IsLocal).Select(static member => member.Instance).ToHashSet());
+                    SetPeers([.. view.Members.Where(IsPeer).Select(static member => member.Instance)]);
                 }
             }
         }
@@ -194,6 +213,7 @@ internal sealed class Backplane : IDisposable
 
     private void BeginSession(Peer peer)
     {
+        peer.HasSpoken = false;
         var outbox = peer.Outbox = new Outbox(peer.Instance.Id, ++_lastSession, _messages, _time);
         foreach (var frame in _hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name)))
         {
@@ -209,9 +229,14 @@ internal sealed class Backplane : IDisposable
         var beginsAnew = await outbox.Ended.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         lock (Gate)
         {
-            if (beginsAnew && _peers.GetValueOrDefault(peer.Instance) == peer && peer.Outbox == outbox)
+            // A member that answered that it has no hubs may have got them since.
+            if ((beginsAnew || peer.HasSpoken) && _peers.GetValueOrDefault(peer.Instance) == peer && peer.Outbox == outbox)
             {
-                _logger.BeginsAnew(peer.Instance.Id.DisplayName);
+                if (beginsAnew)
+                {
+                    _logger.BeginsAnew(peer.Instance.Id.DisplayName);
+                }
+
                 BeginSession(peer);
                 foreach (var hub in _hubs.Values)
                 {
@@ -227,13 +252,16 @@ internal sealed class Backplane : IDisposable
 
     private async ValueTask<MessagePayload> ReceiveAsync(MessageContext request, CancellationToken cancellationToken)
     {
-        var batch = Batch.Read(request.Payload.Encoded);
-        var groupChanges = batch.Frames.Where(static frame => frame.Kind is FrameKind.Join or FrameKind.Leave);
-        var (receipt, applying) = batch.Session == Batch.NoSession
-            ? (Receipt.Applied, Task.WhenAll(groupChanges.Select(change => AnnounceAsync(change))))
-            : Admit(request.Sender, batch);
+        var (receipt, applying) = Admit(request.Sender, Batch.Read(request.Payload.Encoded));
         await applying.WaitAsync(cancellationToken).ConfigureAwait(false);
         return MessagePayload.FromBytes(new[] { (byte)receipt });
+    }
+
+    private async ValueTask<MessagePayload> ChangeGroupsAsync(MessageContext request, CancellationToken cancellationToken)
+    {
+        var changes = Batch.Read(request.Payload.Encoded).Frames.Where(static frame => frame.Kind is FrameKind.Join or FrameKind.Leave);
+        await Task.WhenAll(changes.Select(change => AnnounceAsync(change))).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return MessagePayload.Empty;
     }
 
     private (Receipt Receipt, Task Applying) Admit(NodeInstance from, Batch batch)
@@ -274,20 +302,12 @@ internal sealed class Backplane : IDisposable
         try
         {
             await earlier.ConfigureAwait(false);
-            if (batch.Number == 0)
-            {
-                WhileMember(peer, () => Forget(peer));
-            }
-
+            peer.Beginning = batch.Number == 0 ? [] : peer.Beginning;
             foreach (var frame in batch.Frames)
             {
-                if (frame.Kind == FrameKind.Synced)
+                if (frame.Kind < FrameKind.ToAll)
                 {
-                    peer.Known.TrySetResult();
-                }
-                else if (frame.Kind < FrameKind.ToAll)
-                {
-                    WhileMember(peer, () => Hub(frame.Hub).Directory.Apply(peer.Instance, frame, client: null));
+                    ApplyChange(peer, frame);
                 }
                 else
                 {
@@ -301,14 +321,30 @@ internal sealed class Backplane : IDisposable
         }
     }
 
-    /// <summary>A late change must not bring back a connection of a member that has died.</summary>
-    private void WhileMember(Peer peer, Action change)
+    /// <summary>The beginning of a session replaces the member's connections in one step, so that no message misses them meanwhile.</summary>
+    private void ApplyChange(Peer peer, Frame change)
     {
         lock (Gate)
         {
-            if (_peers.GetValueOrDefault(peer.Instance) == peer)
+            if (_peers.GetValueOrDefault(peer.Instance) != peer)
             {
-                change();
+                return; // a late change must not bring back a connection of a member that has died
+            }
+
+            if (change.Kind == FrameKind.Synced && peer.Beginning is { } beginning)
+            {
+                Forget(peer);
+                peer.Beginning = null;
+                beginning.ForEach(earlier => ApplyChange(peer, earlier));
+                peer.Known.TrySetResult();
+            }
+            else if (peer.Beginning is not null)
+            {
+                peer.Beginning.Add(change);
+            }
+            else if (change.Kind != FrameKind.Synced)
+            {
+                Hub(change.Hub).Directory.Apply(peer.Instance, change, client: null);
             }
         }
     }

@@ -3,12 +3,16 @@ using System.Buffers.Binary;
 namespace Gossip.SignalR;
 
 /// <summary>The frames of one request.</summary>
-/// <param name="Session">Rises when the sender begins anew. <see cref="NoSession"/> asks the receiver to change the groups of its own connections.</param>
-/// <param name="Number">Counts the batches of the session from 0.</param>
+/// <param name="Session">Rises when the sender begins anew.</param>
+/// <param name="Number">Counts the batches of the session from 0. The first is empty, because a receiver may take it twice.</param>
 /// <param name="Frames">The frames.</param>
 internal sealed record Batch(long Session, long Number, List<Frame> Frames)
 {
     public const int MessageType = 121;
+
+    /// <summary>Asks the receiver to change the groups of its own connections. Such a batch has <see cref="NoSession"/>.</summary>
+    public const int GroupChangeType = 124;
+
     public const long NoSession = 0;
 
     private const int HeaderSize = 2 * sizeof(long);

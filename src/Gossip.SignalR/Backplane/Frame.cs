@@ -34,7 +34,7 @@ internal sealed record Frame(FrameKind Kind, string Hub, string Id, IReadOnlyLis
     /// <summary>The connections that must not get the message.</summary>
     public IReadOnlyList<string> Excluded { get; init; } = [];
 
-    /// <summary>The message, once for each protocol that the hub's clients use.</summary>
+    /// <summary>The message, once for each protocol that the recipients use.</summary>
     public IReadOnlyList<SerializedMessage> Message { get; init; } = [];
 
     /// <exception cref="ArgumentException">A text is not valid Unicode.</exception>

@@ -74,7 +74,7 @@ internal sealed class Outbox(NodeId to, long session, IGossipMessaging messages,
 
     private async Task SendAsync()
     {
-        for (List<byte[]> batch = []; TakeNext(batch);)
+        for (List<byte[]> batch = []; _number == 0 || TakeNext(batch);)
         {
             var payload = Batch.Encode(session, _number++, batch);
             while (!Ended.IsCompleted && !await TrySendAsync(payload).ConfigureAwait(false))

@@ -17,12 +17,19 @@ internal sealed class Peer(NodeInstance instance)
     /// <summary>The delivery of the member's last batch. The next one, and a repetition, wait for it.</summary>
     public Task Delivering { get; set; } = Task.CompletedTask;
 
+    /// <summary>The connections with which the member's session begins, until all have arrived.</summary>
+    public List<Frame>? Beginning { get; set; }
+
+    /// <summary>Whether the member has sent a batch since <see cref="Outbox"/> began.</summary>
+    public bool HasSpoken { get; set; }
+
     /// <summary>Whether the member has sent anything, which shows that it has hubs.</summary>
     public bool HasHubs => _session != Batch.NoSession;
 
     /// <summary>Checks the place of a batch in its session. A repetition is acknowledged, but is not new.</summary>
     public (Receipt Receipt, bool IsNew) Admit(Batch batch)
     {
+        HasSpoken = true;
         if (batch.Session > _session && batch.Number == 0)
         {
             (_session, _nextNumber) = (batch.Session, 0);

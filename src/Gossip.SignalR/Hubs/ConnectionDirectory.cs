@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Gossip.SignalR;
 
 /// <summary>The connections of one hub on all nodes, by id, user and group. Guarded by the lock of <see cref="Backplane"/>.</summary>
@@ -12,9 +10,6 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
     public int Count => _byId.Count;
 
     public int LocalCount => Find(FrameKind.ToAll, "").Sum(static node => node[0].Client is null ? 0 : node.Length);
-
-    /// <summary>The protocols that clients have used. A message for another node is serialized in each.</summary>
-    public ImmutableList<string> Protocols { get; private set; } = [];
 
     public Connection? Find(string id) => _byId.GetValueOrDefault(id);
 
@@ -30,7 +25,6 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
         if (change.Kind == FrameKind.Connect && connection is null)
         {
             connection = _byId[change.Id] = new Connection(change.Id, node, change.Names[0], change.Names.ElementAtOrDefault(1), client);
-            Protocols = Protocols.Contains(connection.Protocol, StringComparer.Ordinal) ? Protocols : Protocols.Add(connection.Protocol);
             Enlist(connection, Add);
         }
 

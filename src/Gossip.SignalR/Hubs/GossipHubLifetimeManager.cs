@@ -17,12 +17,15 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
 
     private readonly HubState _hub = backplane.Hub(typeof(THub).FullName!);
 
-    public override async Task OnConnectedAsync(HubConnectionContext connection)
+    public override Task OnConnectedAsync(HubConnectionContext connection) => backplane.WhenReadyAsync(() =>
     {
-        await backplane.Ready.ConfigureAwait(false);
         var change = ConnectionDirectory.Connect(_hub.Name, connection.ConnectionId, connection.Protocol.Name, connection.UserIdentifier);
-        await backplane.AnnounceAsync(change, new LocalClient(connection)).ConfigureAwait(false);
-    }
+        var announcing = backplane.AnnounceAsync(change, new LocalClient(connection));
+
+        // SignalR reports the end only after the hub's methods have ended, and those may be waiting for this client's result.
+        connection.ConnectionAborted.Register(() => _ = OnDisconnectedAsync(connection));
+        return announcing;
+    });
 
     public override Task OnDisconnectedAsync(HubConnectionContext connection) =>
         backplane.AnnounceAsync(new Frame(FrameKind.Disconnect, _hub.Name, connection.ConnectionId, []));
@@ -68,7 +71,7 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
     public override async Task<T> InvokeConnectionAsync<T>(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        await backplane.Ready.ConfigureAwait(false);
+        await backplane.WhenReadyAsync(static () => Task.CompletedTask).ConfigureAwait(false);
         var message = new InvocationMessage(RandomNumberGenerator.GetHexString(InvocationIdLength), methodName, args);
         var (id, connection) = (message.InvocationId!, _hub.Find(connectionId));
         if (connection is null || new Invocation(connection, typeof(T)) is var invocation && !_hub.TryOpen(id, invocation))
@@ -117,7 +120,7 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
     {
         ArgumentNullException.ThrowIfNull(connectionId);
         ArgumentNullException.ThrowIfNull(groupName);
-        await backplane.Ready.ConfigureAwait(false);
+        await backplane.WhenReadyAsync(static () => Task.CompletedTask).ConfigureAwait(false);
         if (_hub.Find(connectionId) is { } connection)
         {
             var change = new Frame(kind, _hub.Name, connectionId, [groupName]);
@@ -126,12 +129,13 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
         }
     }
 
+    private Task SendAsync(FrameKind kind, IReadOnlyList<string> names, IReadOnlyList<string> excluded, InvocationMessage message, CancellationToken token) =>
+        names is null ? throw new ArgumentNullException(nameof(names)) : backplane.WhenReadyAsync(() => SendNowAsync(kind, names, excluded, message, token));
+
     /// <summary>All is queued before the first wait, so calls keep their order.</summary>
-    private async Task SendAsync(
+    private async Task SendNowAsync(
         FrameKind kind, IReadOnlyList<string> names, IReadOnlyList<string> excluded, InvocationMessage invocation, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(names);
-        await backplane.Ready.ConfigureAwait(false);
         var (message, skipped) = (new SerializedHubMessage(invocation), excluded.ToHashSet(StringComparer.Ordinal));
         var found = names.Where(static name => name is not null)
             .SelectMany(name => _hub.Find(kind, name), static (name, connections) => (Name: name, Connections: connections))
@@ -142,7 +146,8 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
             if (node.First().Connections[0].Client is null)
             {
                 var frame = new Frame(kind, _hub.Name, "", [.. node.Select(static one => one.Name)]) { Excluded = excluded };
-                waits.Add(SendAsync(node.Key, frame with { Message = Serialize(message, _hub.Directory.Protocols) }));
+                var used = node.SelectMany(static one => one.Connections, static (_, connection) => connection.Protocol).Distinct(StringComparer.Ordinal);
+                waits.Add(SendAsync(node.Key, frame with { Message = Serialize(message, used) }));
                 continue;
             }
 

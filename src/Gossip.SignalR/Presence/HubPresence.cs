@@ -13,7 +13,7 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
     {
         lock (backplane.Gate)
         {
-            return [.. Find(user, group).Select(static connection => connection.Describe())];
+            return [.. Find(user, group).Select(connection => connection.Describe(backplane.Self))];
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
             lock (backplane.Gate)
             {
                 List<PresenceChange> changes =
-                    [.. differing.Select(one => new PresenceChange(one.Describe(), !told.Contains(one))).OrderBy(static change => change.IsPresent)];
+                    [.. differing.Select(one => new PresenceChange(one.Describe(backplane.Self), !told.Contains(one))).OrderBy(static one => one.IsPresent)];
                 told.SymmetricExceptWith(differing);
                 differing.Clear();
                 return changes;

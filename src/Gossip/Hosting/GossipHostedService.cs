@@ -55,9 +55,8 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     public bool OwnsNode => _externalLifecycle is null;
 
     /// <summary>
-    /// Whether the node stops before all other hosted services. Set for a node without its own port, which is reachable only while the web server listens. Such
-    /// a node must leave the cluster before the web server stops. It has to stay reachable while it leaves, because another node may have to take over its
-    /// table vote.
+    /// Whether the node stops before the web server, which waits for the node's WebSockets. A node without its own port also has to stay reachable while
+    /// it leaves, because another node may have to take over its table vote.
     /// </summary>
     public bool StopsFirst { get; set; }
 

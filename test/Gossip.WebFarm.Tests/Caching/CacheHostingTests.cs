@@ -94,14 +94,17 @@ public sealed class CacheHostingTests
     }
 
     [Fact]
-    public async Task Wrong_option_is_named_at_the_start()
+    public async Task Wrong_options_are_named_at_the_start()
     {
         await using var cluster = new LocalCluster();
-        var error = await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.AddWebAsync(static builder =>
+        var copies = await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.AddWebAsync(static builder =>
         {
             builder.Configuration["GossipCache:Copies"] = "0";
             builder.Services.AddGossipCache();
         }));
-        Assert.Contains("GossipCache:Copies", error.Message, StringComparison.Ordinal);
+        var client = await Assert.ThrowsAsync<OptionsValidationException>(
+            () => cluster.AddWebAsync(static builder => builder.Services.AddGossipCache().AddGossip(static node => node.Client = true)));
+        Assert.Contains("GossipCache:Copies", copies.Message, StringComparison.Ordinal);
+        Assert.Contains("Remove Gossip:Client", client.Message, StringComparison.Ordinal);
     }
 }

@@ -152,7 +152,32 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
-    public async Task Write_that_cannot_reach_an_owner_fails_and_names_it()
+    public async Task Node_that_was_cut_off_drops_its_entries_if_a_node_that_knew_of_writes_has_gone()
+    {
+        await using var script = await CacheScript.StartAsync("abc", new() { Copies = 1 });
+        await script.FillAsync("a", Keys);
+        script.Cluster.Cut("c");
+        await script.SettledAsync("a", "b");
+        await script.Cluster.RunAsync(Task.WhenAll(Enumerable.Range(0, Keys).Select(key => script["a"].RemoveAsync($"{key}", Token))), Token);
+        await script.StopAsync("a");
+
+        script.Cluster.Heal();
+        await script.SettledAsync();
+        Assert.Equal(0, await script.CountAsync("c", Keys));
+    }
+
+    [Fact]
+    public async Task Node_that_has_left_serves_nothing()
+    {
+        await using var script = await CacheScript.StartAsync("ab");
+        await script.SetAsync("a", "key", "old");
+        await script.Cluster.RunAsync(script.Cluster["b"].LeaveAsync(Token), Token);
+        await script.Cluster.UntilAsync(() => script.Nodes["b"].Rounds.HasEnded, cancellationToken: Token);
+        Assert.Contains("has left", (await Assert.ThrowsAsync<GossipCacheException>(() => script.GetAsync("b", "key"))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Write_that_cannot_reach_an_owner_fails()
     {
         await using var script = await CacheScript.StartAsync("ab", new() { Timeout = TimeSpan.FromMilliseconds(100) });
         script.Cluster.Cut("b");

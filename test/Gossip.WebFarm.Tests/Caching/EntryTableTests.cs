@@ -51,6 +51,24 @@ public sealed class EntryTableTests
         Assert.Equal((false, true), (Has("key"), Has("other")));
     }
 
+    [Theory]
+    [InlineData("key")]
+    [InlineData("tag")]
+    public void Removal_with_a_lower_stamp_learns_of_a_computed_value_that_is_under_way(string removed)
+    {
+        Assert.True(_table.TryReserve(Current, Item("key", stamp: 200), _table.Position));
+        Assert.Equal((Outcome.Later, 200), _table.Write(Current, CacheItem.Removal(removed) with { Stamp = 100 }));
+    }
+
+    [Fact]
+    public void Full_table_takes_over_an_entry_only_if_that_was_used_more_recently_than_its_own()
+    {
+        _table.TakeOver(Current, Item("own", stamp: 1, size: Budget - 1000) with { Idle = TimeSpan.FromHours(1) });
+        _table.TakeOver(Current, Item("colder", stamp: 1) with { Idle = TimeSpan.FromHours(2) });
+        _table.TakeOver(Current, Item("session", stamp: 1));
+        Assert.Equal((false, false, true), (Has("own"), Has("colder"), Has("session")));
+    }
+
     [Fact]
     public void Write_of_another_round_changes_nothing()
     {

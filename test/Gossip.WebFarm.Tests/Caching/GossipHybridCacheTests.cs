@@ -11,6 +11,7 @@ public sealed class GossipHybridCacheTests
     [InlineData("key")]
     [InlineData("tag")]
     [InlineData("wildcard")]
+    [InlineData("refresh")]
     [InlineData("overwrite")]
     public async Task Local_copies_are_gone_on_all_nodes_when_the_call_returns(string way)
     {
@@ -40,7 +41,7 @@ public sealed class GossipHybridCacheTests
         await script.Cluster.RunAsync(began.Task, Token);
 
         await script.Cluster.RunAsync(ChangeAsync(script.Hybrid("b"), way), Token);
-        var later = script.Hybrid("a").GetOrCreateAsync("key", _ => ValueTask.FromResult("new"), new() { Flags = null }, ["tag"], Token).AsTask();
+        var later = script.Hybrid("a").GetOrCreateAsync("key", _ => ValueTask.FromResult("new"), tags: ["tag"], cancellationToken: Token).AsTask();
         Assert.Equal("new", await script.Cluster.RunAsync(later, Token));
         database.SetResult("old");
         Assert.Equal("old", await script.Cluster.RunAsync(slow, Token));
@@ -111,6 +112,11 @@ public sealed class GossipHybridCacheTests
     {
         "key" => cache.RemoveAsync("key", Token).AsTask(),
         "overwrite" => cache.SetAsync("key", "new", cancellationToken: Token).AsTask(),
+        "refresh" => cache.GetOrCreateAsync(
+            "key",
+            _ => ValueTask.FromResult("new"),
+            new() { Flags = HybridCacheEntryFlags.DisableLocalCacheRead | HybridCacheEntryFlags.DisableDistributedCacheRead },
+            cancellationToken: Token).AsTask(),
         _ => cache.RemoveByTagAsync(way == "tag" ? "tag" : "*", Token).AsTask(),
     };
 }

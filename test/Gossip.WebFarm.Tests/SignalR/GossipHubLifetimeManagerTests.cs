@@ -115,10 +115,23 @@ public sealed class GossipHubLifetimeManagerTests
         var client = await script.ConnectAsync("a", null, [.. Enumerable.Range(0, 100_000).Select(static i => $"group-{i}")]);
         await script.Cluster.AddAsync("c", cancellationToken: Token);
         script.Attach("c");
-        await script.RunAsync(script["c"].SendGroupAsync("group-99999", "last", [], Token));
+        await script.RunAsync(Task.WhenAll(Enumerable.Range(0, 9).Select(i => script["c"].SendGroupAsync($"group-9999{i}", $"{i}", [], Token))));
 
-        Assert.Equal("last", await script.ReceivedAsync("c", client));
+        Assert.Equal("0 1 2 3 4 5 6 7 8", await script.ReceivedAsync("c", client));
         Assert.Single(script.Presence("b").List(group: "group-54321"));
+    }
+
+    [Fact]
+    public async Task Two_nodes_change_thousands_of_groups_of_each_others_clients_at_once()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var (onA, onB) = (await script.ConnectAsync("a"), await script.ConnectAsync("b"));
+        await script.RunAsync(Task.WhenAll(Enumerable.Range(0, 1500).SelectMany(i => new[]
+        {
+            script["a"].AddToGroupAsync(onB.Id, $"{i}", Token), script["b"].AddToGroupAsync(onA.Id, $"{i}", Token),
+        })));
+
+        Assert.All(Enumerable.Range(0, 1500), i => Assert.Equal(2, script.Presence("a").List(group: $"{i}").Count));
     }
 
     [Fact]
@@ -188,6 +201,8 @@ public sealed class GossipHubLifetimeManagerTests
     [Theory]
     [InlineData("a", "closes")]
     [InlineData("b", "closes")]
+    [InlineData("a", "aborts")]
+    [InlineData("b", "aborts")]
     [InlineData("b", "crashes")]
     [InlineData("a", "is cancelled")]
     [InlineData("b", "is cancelled")]
@@ -200,6 +215,7 @@ public sealed class GossipHubLifetimeManagerTests
         await script.Cluster.RunAsync(client.ReadAsync(), Token);
 
         await (end == "closes" ? script.RunAsync(script[place].OnDisconnectedAsync(client.Context))
+            : end == "aborts" ? Task.Run(client.Context.Abort, Token)
             : end == "crashes" ? script.Cluster.KillAsync(place)
             : cancellation.CancelAsync());
         Assert.IsType(end == "is cancelled" ? typeof(HubException) : typeof(IOException), await Record.ExceptionAsync(() => script.RunAsync(call)));

@@ -60,9 +60,9 @@ public sealed class GossipWebEndpoint
 
     /// <summary>
     /// Creates an endpoint for the node that <c>AddGossip</c> registered, and ties it to the application's shutdown. A web server cannot stop until its
-    /// WebSockets have closed. To close them, the node normally leaves the cluster as soon as the application begins to stop. A silo's node leaves later, with
-    /// its silo, so the endpoint closes the accepted connections itself. With <see cref="GossipOptions.WebOnly"/>, neither applies: the node or its silo stops
-    /// completely before the web server begins to stop.
+    /// WebSockets have closed. To close them, the node stops before the web server, and after the <c>StoppingAsync</c> of services that were added later.
+    /// A silo's node leaves later, with its silo, so the endpoint closes the accepted connections itself. With <see cref="GossipOptions.WebOnly"/>, the
+    /// silo stops before the web server, too.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <returns>The endpoint.</returns>
@@ -72,19 +72,13 @@ public sealed class GossipWebEndpoint
         var node = services.GetRequiredService<GossipNode>();
         var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var lifecycle = services.GetServices<IHostedService>().OfType<GossipHostedService>().FirstOrDefault();
-        if (lifecycle is not null && node.Options.WebOnly)
-        {
-            lifecycle.StopsFirst = true;
-            return new GossipWebEndpoint(node) { MustListenFirst = !lifecycle.OwnsNode };
-        }
-
-        if (lifecycle is not { OwnsNode: true })
+        if (lifecycle is null || !(lifecycle.OwnsNode || node.Options.WebOnly))
         {
             return new GossipWebEndpoint(node, stopping);
         }
 
-        stopping.Register(() => _ = node.StopAsync());
-        return new GossipWebEndpoint(node);
+        lifecycle.StopsFirst = true;
+        return new GossipWebEndpoint(node) { MustListenFirst = !lifecycle.OwnsNode };
     }
 
     /// <summary>
