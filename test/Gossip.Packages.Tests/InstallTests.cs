@@ -48,6 +48,21 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("web received: hello", await project.RunAsync(FreePorts.Find(1)), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Packages_of_a_web_farm_work_together_in_a_new_MVC_application_with_a_silo()
+    {
+        await workshop.WithPackagesAsync();
+        var project = await NewProject.CreateAsync(workshop, "mvc", "Farm");
+        foreach (var package in "Caching FusionCache SignalR DataProtection Schedules ServiceDiscovery Clustering".Split(' '))
+        {
+            await project.AddPackageAsync($"Orleans.Gossip.{package}", workshop.Version);
+        }
+
+        var output = await project.RunAsync(FreePorts.Find(3));
+        Assert.Contains("The shop says: 2 of tea for 0 clients", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("fail: Gossip", output, StringComparison.Ordinal);
+    }
+
     /// <summary>Each program needs its package: two nodes use it together.</summary>
     [Theory]
     [InlineData("Protobuf", "received a message of protoc")]
@@ -188,7 +203,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var packages = Directory.GetFiles(workshop.Packages, "*.nupkg");
-        Assert.Equal(8, packages.Count(static package => !ToolOfOnePlatform().IsMatch(package)));
+        Assert.Equal(14, packages.Count(static package => !ToolOfOnePlatform().IsMatch(package)));
         Assert.All(packages, CheckDescription);
         Assert.Matches(@"^0\.3\.\d{10}(\.\d+)?$", workshop.Version);
         Assert.All(packages, package => Assert.EndsWith($".{workshop.Version}.nupkg", package, StringComparison.Ordinal));

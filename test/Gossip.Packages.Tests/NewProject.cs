@@ -23,7 +23,8 @@ internal sealed class NewProject
 
     public Task AddPackageAsync(string package) => _workshop.SdkAsync(_folder, "add", "package", package);
 
-    public Task AddPackageAsync(string package, string version) => _workshop.SdkAsync(_folder, "add", "package", package, "--version", version);
+    /// <summary>The build restores it.</summary>
+    public Task AddPackageAsync(string package, string version) => _workshop.SdkAsync(_folder, "add", "package", package, "--version", version, "--no-restore");
 
     public Task AddReferenceAsync(string project) => _workshop.SdkAsync(_folder, "add", "reference", project);
 
