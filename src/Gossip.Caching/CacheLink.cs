@@ -16,8 +16,8 @@ internal sealed class CacheLink(IGossipMessaging messages, TimeSpan timeout, Tim
     {
         try
         {
-            var reply = await messages.RequestAsync(member.Id, WireWriter.MessageType, MessagePayload.FromBytes(request), _options, cancellationToken)
-                .ConfigureAwait(false);
+            var type = (Operation)new WireReader(request).Number() == Operation.Write ? WireWriter.WriteType : WireWriter.MessageType;
+            var reply = await messages.RequestAsync(member.Id, type, MessagePayload.FromBytes(request), _options, cancellationToken).ConfigureAwait(false);
             return (Outcome)new WireReader(reply.Encoded).Number() == Outcome.OtherRound
                 ? new(default, new GossipCacheException($"{member.Name} sees other members than this node."))
                 : new(reply.Encoded, null);

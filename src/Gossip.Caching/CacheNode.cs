@@ -14,19 +14,22 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
     private readonly GossipCacheOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly IDisposable _handler;
+    private readonly IDisposable[] _handlers;
     private readonly ITimer _sweeps;
     private readonly Task _running;
 
-    public CacheNode(IGossipMembers members, IGossipMessaging messages, GossipCacheOptions options, Meter meter, ILogger logger, TimeProvider time)
+    public CacheNode(IGossipMembers members, GossipMessaging messages, GossipCacheOptions options, Meter meter, ILogger logger, TimeProvider time)
     {
         (_options, _time, _logger, Table) = (options, time, logger, new EntryTable(options.MaxBytes, time));
         var link = new CacheLink(messages, options.Timeout, time);
         Rounds = new RoundKeeper(members, link, new Roster(Table, options.Copies), logger);
         var server = new CacheServer(Table, Rounds, link);
         Cache = new ClusterCache(Table, Rounds, link, server, new CacheMetrics(meter, Table, options.MaxBytes), options.Timeout, time);
-        _handler = messages.HandleRequest(
-            WireWriter.MessageType, (request, _) => new(MessagePayload.FromBytes(server.Answer(request.Sender, request.Payload.Encoded))));
+        _handlers =
+        [
+            messages.HandleRequest(WireWriter.MessageType, (request, _) => new(MessagePayload.FromBytes(server.Answer(request.Sender, request.ReadBytes())))),
+            messages.HandleRequestInline(WireWriter.WriteType, (request, sender) => MessagePayload.FromBytes(server.Answer(sender, request.ToArray()))),
+        ];
         _sweeps = time.CreateTimer(_ => Table.RemoveExpired(), null, SweepPeriod, SweepPeriod);
         _running = Task.WhenAny(Rounds.RunAsync(_stopping.Token), new Handover(Rounds, Table, link).RunAsync(_stopping.Token)).Unwrap();
     }
@@ -78,6 +81,6 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
     {
         _stopping.Cancel(); // not disposed, because the container disposes this object once for each of its registrations
         _sweeps.Dispose();
-        _handler.Dispose();
+        Array.ForEach(_handlers, static handler => handler.Dispose());
     }
 }

@@ -31,8 +31,11 @@ internal enum Outcome
 /// </summary>
 internal readonly struct WireWriter(int size)
 {
-    /// <summary>The message type of all requests.</summary>
+    /// <summary>The message type of all requests but writes.</summary>
     public const int MessageType = 120;
+
+    /// <summary>Writes are quick and have small replies, so they are answered on the thread that reads from the network.</summary>
+    public const int WriteType = 125;
 
     private const int NumbersOfAnItem = 7;
 
@@ -111,7 +114,7 @@ internal struct WireReader(ReadOnlyMemory<byte> message)
     }
 
     public static InvalidDataException Malformed() =>
-        new($"This is no message of the cache. Another library may also use the message type {WireWriter.MessageType}.");
+        new($"This is no message of the cache. Another library may also use the message types {WireWriter.MessageType} and {WireWriter.WriteType}.");
 
     private ReadOnlyMemory<byte> Take(long length)
     {

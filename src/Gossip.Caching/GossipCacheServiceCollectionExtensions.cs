@@ -49,7 +49,7 @@ public static class GossipCacheServiceCollectionExtensions
             .ValidateOnStart();
         services.AddSingleton(static provider => new CacheNode(
             provider.GetRequiredService<IGossipMembers>(),
-            provider.GetRequiredService<IGossipMessaging>(),
+            provider.GetRequiredService<GossipMessaging>(),
             provider.GetRequiredService<IOptions<GossipCacheOptions>>().Value,
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory),

@@ -78,6 +78,31 @@ public sealed class OwnerTests
         Task AskAsync(int type) => cluster.RunAsync(messages.RequestAsync(Target.Owner("key"), type, MessagePayload.Empty, Token), Token);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Inline_handler_replies_and_fails_in_the_same_way_with_middleware_and_without(bool hasMiddleware)
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        using var middleware = hasMiddleware ? cluster["b"].Messages.Use(static (context, next, token) => next(context, token)) : null;
+        var wasInline = false;
+        var registration = cluster["b"].Messages.HandleRequestInline(Type, (request, _) =>
+        {
+            wasInline = Messaging.HandlerInvocation.IsInInlineHandler;
+            return MessagePayload.FromBytes(new byte[request[0] << 10]);
+        });
+
+        Assert.Equal(64 << 10, (await AskAsync([64])).Size);
+        Assert.Equal(!hasMiddleware, wasInline);
+        Assert.Contains("64 KiB", (await Assert.ThrowsAsync<RemoteHandlerException>(() => AskAsync([65]))).Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<RemoteHandlerException>(() => AskAsync([]));
+        registration.Dispose();
+        await Assert.ThrowsAsync<NoHandlerException>(() => AskAsync([1]));
+
+        Task<MessagePayload> AskAsync(byte[] request) =>
+            cluster.RunAsync(cluster["a"].Messages.RequestAsync(cluster.IdOf("b"), Type, MessagePayload.FromBytes(request), Token), Token);
+    }
+
     [Fact]
     public async Task Watch_yields_only_when_the_owners_change()
     {

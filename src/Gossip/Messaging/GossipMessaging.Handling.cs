@@ -71,6 +71,33 @@ public sealed partial class GossipMessaging
     }
 
     /// <summary>
+    /// Registers a handler for many small requests, by type number. The handler normally runs on the thread that reads from the network, so it answers
+    /// sooner, and also while the thread pool is busy. Calls can run at the same time, in no order.
+    /// </summary>
+    /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
+    /// <param name="handler">
+    /// Receives the bytes of a request and its sender, and returns the reply. The bytes are valid only until the handler returns. It must return within
+    /// microseconds and never block. If it throws, or its reply exceeds 64 KiB, the sender gets a <see cref="RemoteHandlerException"/>.
+    /// </param>
+    /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
+    /// <exception cref="MessageTypeException">The type number is out of range, or already has a request handler.</exception>
+    [EditorBrowsable(EditorBrowsableState.Advanced)]
+    public IDisposable HandleRequestInline(int type, Func<ReadOnlySpan<byte>, NodeInstance, MessagePayload> handler)
+    {
+        const int MaxReplySize = 64 << 10; // a larger one could need parts, or hold up the connection
+        ArgumentNullException.ThrowIfNull(handler);
+        var entry = new HandlerEntry((context, _) => new(Answer(context.Sender, context.Payload.Encoded.Span)), HandlerOptions.Validate(null))
+        {
+            InlineRequest = Answer,
+        };
+        return Service.Handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Request, entry);
+
+        MessagePayload Answer(NodeInstance sender, ReadOnlySpan<byte> request) => handler(request, sender) is { Size: <= MaxReplySize } reply
+            ? reply
+            : throw new MessageTooLargeException("The reply of an inline handler can have at most 64 KiB. Use HandleRequest for larger ones.");
+    }
+
+    /// <summary>
     /// Registers both forms of an inline handler. The thread that reads from the network calls <paramref name="inline"/>. Messages that must be queued
     /// instead, for example for middleware, go to <paramref name="queued"/>.
     /// </summary>

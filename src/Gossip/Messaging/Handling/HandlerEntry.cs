@@ -29,6 +29,9 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>The form of the handler that runs on the thread that reads from the network. Null unless this is an inline handler.</summary>
     public InlineHandler? Inline { get; init; }
 
+    /// <inheritdoc cref="Inline"/>
+    public InlineRequestHandler? InlineRequest { get; init; }
+
     /// <summary>Whether the handler has gates. Gates enforce its concurrency limit and its ordering. Most handlers have none.</summary>
     public bool HasGates { get; } = options.MaxConcurrency is not null || options.Ordering != MessageOrdering.None;
 

@@ -66,7 +66,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Runs an inline handler on this thread, and records its outcome.</summary>
-    public void RunInline(InlineHandler handler, in MessageOrigin origin, in Envelope envelope)
+    public void RunInline(HandlerEntry handler, in MessageOrigin origin, in Envelope envelope)
     {
         var executionContext = ExecutionContext.Capture();
         counters.CountReceived();
@@ -75,7 +75,14 @@ internal sealed class HandlerInvocation(
         try
         {
             IsInInlineHandler = true;
-            handler(origin.Sender, (PayloadKind)envelope.Codec, envelope.Payload);
+            if (handler.Inline is { } inline)
+            {
+                inline(origin.Sender, (PayloadKind)envelope.Codec, envelope.Payload);
+            }
+            else
+            {
+                AnswerInline(handler.InlineRequest!, origin, envelope);
+            }
         }
         catch (Exception e)
         {
@@ -147,11 +154,15 @@ internal sealed class HandlerInvocation(
 
     private bool IsObserved => GossipTracing.HasListeners || host.Hooks.WantsHandlers();
 
+    private void AnswerInline(InlineRequestHandler handler, in MessageOrigin origin, in Envelope envelope) => Respond(
+        origin.Answers!, envelope.Mode, envelope.Address.Sequence, new Answer(SendOutcome.Handled, Reply: handler(origin.Sender, envelope.Payload)));
+
     private void OnInlineFailed(in MessageOrigin origin, in Envelope envelope, Exception error)
     {
         counters.CountHandlerError();
-        host.Logger.HandlerFailed(envelope.Type, MessageVerb.Message, envelope.Address.Sequence, origin.Sender, error);
-        if (envelope.Mode == MessageMode.Reliable)
+        var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
+        host.Logger.HandlerFailed(envelope.Type, verb, envelope.Address.Sequence, origin.Sender, error);
+        if (envelope.Mode != MessageMode.BestEffort)
         {
             Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, Answer.Failed(error));
         }

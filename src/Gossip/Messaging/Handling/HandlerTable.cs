@@ -8,6 +8,9 @@ internal delegate ValueTask<MessagePayload> MessageHandler(MessageContext contex
 /// <summary>Handles a message on the thread that reads from the network. The payload is valid until the end of the call.</summary>
 internal delegate void InlineHandler(NodeInstance sender, PayloadKind kind, ReadOnlySpan<byte> payload);
 
+/// <summary>The same for a request.</summary>
+internal delegate MessagePayload InlineRequestHandler(NodeInstance sender, ReadOnlySpan<byte> payload);
+
 /// <summary>
 /// Passes a message that wraps another one, such as a publication, to <see cref="HandlerQueue"/>, which answers it. Runs on the thread that reads from the
 /// network, so it never blocks and never throws on bad input.

@@ -35,8 +35,9 @@ internal sealed class MessageIntake(
     /// queued with <see cref="TryAccept"/>, for example because earlier messages for its handler are still queued.
     /// </summary>
     public HandlerEntry? FindInline(in Envelope envelope) =>
-        envelope is { Mode: not MessageMode.Request, Compression: PayloadCompression.None, Parts.IsEmpty: true }
-        && handlers.Find(envelope.Type, MessageVerb.Message) is { Inline: not null, Unfinished: 0 } handler
+        envelope is { Compression: PayloadCompression.None, Parts.IsEmpty: true }
+        && handlers.Find(envelope.Type, envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message) is { } handler
+        && handler is { Inline: not null, Unfinished: 0 } or { InlineRequest: not null }
         && types.IsKnownCodec(envelope.Codec)
         && invocation.MayRunInline
             ? handler
@@ -58,7 +59,7 @@ internal sealed class MessageIntake(
             var isOpen = handler.BeginInline();
             if (isOpen)
             {
-                invocation.RunInline(handler.Inline!, origin, envelope);
+                invocation.RunInline(handler, origin, envelope);
             }
 
             return isOpen;
