@@ -14,6 +14,9 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
     /// <summary>The runtime needs seconds to optimise code while all cores are busy.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
 
+    /// <summary>In a farm, three processes do so at once, so the first read and the first write of each system get longer.</summary>
+    private static readonly TimeSpan FarmWarmUp = TimeSpan.FromSeconds(8);
+
     private static readonly TimeSpan Lead = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Measured = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -36,7 +39,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
             {
                 for (var i = 0; i < systems.Length; i++)
                 {
-                    rates[i].Add(await MeasureAsync(systems[i], row, run == 0 ? WarmUp : Lead));
+                    rates[i].Add(await MeasureAsync(systems[i], row, run > 0 ? Lead : row is { Work: Work.CacheGet or Work.CacheSet, AtATime: 1 } ? FarmWarmUp : WarmUp));
                 }
             }
 

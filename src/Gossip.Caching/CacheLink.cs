@@ -16,8 +16,14 @@ internal sealed class CacheLink(IGossipMessaging messages, TimeSpan timeout, Tim
     {
         try
         {
-            var type = (Operation)new WireReader(request).Number() == Operation.Write ? WireWriter.WriteType : WireWriter.MessageType;
-            var reply = await messages.RequestAsync(member.Id, type, MessagePayload.FromBytes(request), _options, cancellationToken).ConfigureAwait(false);
+            var payload = MessagePayload.FromBytes(request);
+            var type = (Operation)new WireReader(request).Number() is Operation.Read or Operation.Write ? WireWriter.QuickType : WireWriter.MessageType;
+            var reply = await messages.RequestAsync(member.Id, type, payload, _options, cancellationToken).ConfigureAwait(false);
+            if ((Outcome)new WireReader(reply.Encoded).Number() == Outcome.Large)
+            {
+                reply = await messages.RequestAsync(member.Id, WireWriter.MessageType, payload, _options, cancellationToken).ConfigureAwait(false);
+            }
+
             return (Outcome)new WireReader(reply.Encoded).Number() == Outcome.OtherRound
                 ? new(default, new GossipCacheException($"{member.Name} sees other members than this node."))
                 : new(reply.Encoded, null);

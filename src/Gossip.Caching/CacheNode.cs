@@ -28,7 +28,8 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
         _handlers =
         [
             messages.HandleRequest(WireWriter.MessageType, (request, _) => new(MessagePayload.FromBytes(server.Answer(request.Sender, request.ReadBytes())))),
-            messages.HandleRequestInline(WireWriter.WriteType, (request, sender) => MessagePayload.FromBytes(server.Answer(sender, request.ToArray()))),
+            messages.HandleRequestInline(
+                WireWriter.QuickType, (request, sender) => MessagePayload.FromBytes(server.Answer(sender, request.ToArray(), isQuick: true))),
         ];
         _sweeps = time.CreateTimer(_ => Table.RemoveExpired(), null, SweepPeriod, SweepPeriod);
         _running = Task.WhenAny(Rounds.RunAsync(_stopping.Token), new Handover(Rounds, Table, link).RunAsync(_stopping.Token)).Unwrap();

@@ -3,10 +3,13 @@ namespace Gossip.Caching;
 /// <summary>Answers the requests of the cache from this node's entries.</summary>
 internal sealed class CacheServer(EntryTable table, RoundKeeper rounds, CacheLink link)
 {
+    /// <summary>What fits into the 64 KiB of an inline handler's reply.</summary>
+    private const int MaxQuickItem = 63 << 10;
+
     private static readonly ReadOnlyMemory<byte> Done = new WireWriter(0).Number((long)Outcome.Done).Written;
 
     /// <exception cref="InvalidDataException">The request is malformed, and nothing has changed.</exception>
-    public ReadOnlyMemory<byte> Answer(NodeInstance from, ReadOnlyMemory<byte> request)
+    public ReadOnlyMemory<byte> Answer(NodeInstance from, ReadOnlyMemory<byte> request, bool isQuick = false)
     {
         var reader = new WireReader(request);
         var (operation, round) = ((Operation)reader.Number(0, int.MaxValue), (ulong)reader.Number());
@@ -16,7 +19,9 @@ internal sealed class CacheServer(EntryTable table, RoundKeeper rounds, CacheLin
                 return Say(rounds.OnStatus(from, NodeStatus.Read(ref reader)) ? Outcome.Done : Outcome.OtherRound);
             case Operation.Read:
                 var (found, item) = Read(round, reader.Text(), takesLocalCopy: false, sharesTouch: reader.Number() != 0);
-                return found == Outcome.Done ? new WireWriter(WireWriter.SizeOf(item)).Number((long)found).Item(item).Written : Say(found);
+                return found != Outcome.Done ? Say(found)
+                    : WireWriter.SizeOf(item) is var size && isQuick && size > MaxQuickItem ? Say(Outcome.Large)
+                    : new WireWriter(size).Number((long)found).Item(item).Written;
             case Operation.Write:
                 var (written, stamp) = table.Write(round, reader.Item());
                 return Say(written, stamp);

@@ -23,6 +23,9 @@ internal enum Outcome
     Later,
 
     OtherRound,
+
+    /// <summary>The value is too large for a quick reply, so the read must be repeated as an ordinary request.</summary>
+    Large,
 }
 
 /// <summary>
@@ -31,11 +34,11 @@ internal enum Outcome
 /// </summary>
 internal readonly struct WireWriter(int size)
 {
-    /// <summary>The message type of all requests but writes.</summary>
+    /// <summary>The message type of ordinary requests.</summary>
     public const int MessageType = 120;
 
-    /// <summary>Writes are quick and have small replies, so they are answered on the thread that reads from the network.</summary>
-    public const int WriteType = 125;
+    /// <summary>That of reads and writes, which are answered on the thread that reads from the network.</summary>
+    public const int QuickType = 125;
 
     private const int NumbersOfAnItem = 7;
 
@@ -114,7 +117,7 @@ internal struct WireReader(ReadOnlyMemory<byte> message)
     }
 
     public static InvalidDataException Malformed() =>
-        new($"This is no message of the cache. Another library may also use the message types {WireWriter.MessageType} and {WireWriter.WriteType}.");
+        new($"This is no message of the cache. Another library may also use the message types {WireWriter.MessageType} and {WireWriter.QuickType}.");
 
     private ReadOnlyMemory<byte> Take(long length)
     {
