@@ -18,7 +18,7 @@ internal sealed partial class ScheduleRunner(
     IGossipStore store,
     Meter meter,
     ILogger logger,
-    TimeProvider time) : BackgroundService, IHealthCheck
+    TimeProvider time) : BackgroundService, IHostedLifecycleService, IHealthCheck
 {
     public const string Prefix = "schedules/";
 
@@ -35,6 +35,15 @@ internal sealed partial class ScheduleRunner(
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
         _failure is { } error ? HealthCheckResult.Degraded($"The schedule '{name}' has failed: {error.Message}", error) : HealthCheckResult.Healthy());
+
+    /// <summary>Ends the schedule before the host stops the node or the silo, in whatever order they were added.</summary>
+    public Task StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
