@@ -72,7 +72,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Only degraded while the nodes disagree: all of them do then, and taking all out of service helps nobody.</summary>
+    /// <summary>Disagreement affects all nodes at once, so it is only degraded. Unhealthy would take the whole farm out of service.</summary>
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
         _running.IsCompleted ? HealthCheckResult.Unhealthy("The cache has stopped.", _running.Exception)
         : Rounds.Obstacle is { } obstacle ? HealthCheckResult.Degraded($"Calls of the cache are waiting. {obstacle}")

@@ -61,7 +61,7 @@ internal sealed partial class UrlPublisher(
         _publishing = null;
         await _stopping.CancelAsync().ConfigureAwait(false);
         await publishing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await WithdrawAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // a node that has stopped is offered by nobody
+        await WithdrawAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // fails if the node has already stopped
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

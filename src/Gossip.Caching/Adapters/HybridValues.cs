@@ -8,7 +8,7 @@ namespace Gossip.Caching;
 /// <summary>Converts the values of <see cref="HybridCache"/> with the serializers that the application has registered for it.</summary>
 internal sealed class HybridValues(IServiceProvider services)
 {
-    /// <summary>Marks a null value. It is a tag that nobody can remove, because the value's own bytes may be any.</summary>
+    /// <summary>Marks a null value, because any bytes can be a real value. The application's tags have a prefix, so they never equal it.</summary>
     private const string NullTag = "null";
 
     private readonly ConcurrentDictionary<Type, object> _serializers = new();

@@ -199,7 +199,7 @@ internal sealed class Roster(EntryTable table, int copies)
         if (_history.Count > MaxHistory)
         {
             _history.Clear();
-            _history.Add(Round.BeforeStart); // nobody has owned anything all along
+            _history.Add(Round.BeforeStart); // it has no owners, so every entry is sent again
         }
 
         if (!_history.Exists(round.HasSameOwners))

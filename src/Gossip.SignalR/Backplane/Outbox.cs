@@ -101,7 +101,7 @@ internal sealed class Outbox(NodeId to, long session, IGossipMessaging messages,
             Failure = null;
             End();
         }
-#pragma warning disable CA1031 // the application's middleware may throw anything, and nobody awaits this loop
+#pragma warning disable CA1031 // the application's middleware can throw any exception, which would end this loop unseen
         catch (Exception e)
 #pragma warning restore CA1031
         {

@@ -80,7 +80,7 @@ public sealed class TableBadInputTests : IDisposable
     [Fact]
     public async Task A_directory_that_cannot_be_written_is_refused()
     {
-        Skipping.Unless(OperatingSystem.IsLinux(), "This system has no /proc, a file system that nobody can write.");
+        Skipping.Unless(OperatingSystem.IsLinux(), "The test needs the read-only folder /proc, which only Linux has.");
         var error = await Assert.ThrowsAsync<TableStoreException>(() => StartAsync(options => options.Table!.DataDirectory = "/proc/self/gossip"));
         Assert.Equal(TableStoreFailure.Unwritable, error.Failure);
         Assert.Contains("/proc/self/gossip", error.Message, StringComparison.Ordinal);
