@@ -8,8 +8,8 @@ namespace Gossip.Transport;
 /// <summary>A TCP socket that keeps working while the thread pool is starved. One receive and one send can be in progress at the same time.</summary>
 /// <remarks>
 /// The socket never blocks, and the operations of .NET never move its bytes. A receive waits for a read of zero bytes, which completes on the thread pool and
-/// scales to many busy connections. If the <see cref="Watcher"/> sees twice that bytes have arrived for the same receive, a worker takes them instead. All
-/// other waits are rare, and use the watcher alone.
+/// scales to many busy connections. If the <see cref="Watcher"/> sees twice that bytes have arrived for the same receive, a worker takes them instead, and
+/// so it goes on until the pool has caught up. All other waits are rare, and use the watcher alone.
 /// </remarks>
 internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem, IDisposable
 {
@@ -27,6 +27,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     private int _waitNumber;
     private int _lastSeenWait;
     private bool _mayHaveBytes;
+    private bool _isPoolLate;
 
     /// <summary>Takes ownership of a connected socket.</summary>
     /// <exception cref="SocketException">The peer has already disconnected.</exception>
@@ -255,7 +256,12 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     {
         if (Interlocked.Exchange(ref _isEmptyReadPending, 1) != 0)
         {
-            Watcher.Notify(_socket, SelectMode.SelectRead, _resume); // the thread pool has not even ended the previous wait
+            // The read of an earlier wait serves this one too. It never ends while workers take the bytes first, so it cannot show that the pool is late.
+            if (Volatile.Read(ref _isPoolLate))
+            {
+                Watcher.Notify(_socket, SelectMode.SelectRead, _resume);
+            }
+
             return true;
         }
 
@@ -288,6 +294,11 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         var wait = Volatile.Read(ref _waitNumber);
         if (wait == _lastSeenWait && Volatile.Read(ref _isWaiting) != 0)
         {
+            if (!Interlocked.Exchange(ref _isPoolLate, true))
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(static socket => Volatile.Write(ref socket._isPoolLate, false), this, preferLocal: false);
+            }
+
             _resume();
         }
 

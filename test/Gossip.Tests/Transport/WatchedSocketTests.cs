@@ -1,0 +1,66 @@
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Primitives;
+using Gossip.Transport;
+using Xunit;
+
+namespace Gossip.Tests.Transport;
+
+[Slow]
+public sealed class WatchedSocketTests
+{
+    private const string Setting = "GOSSIP_TEST_WATCHED_SOCKET";
+    private const int Pings = 100;
+
+    [Fact]
+    public async Task Reading_returns_to_the_thread_pool_when_that_has_caught_up()
+    {
+        var (exitCode, output) = await ChildTest.RunAsync(typeof(WatchedSocketTests), nameof(Process_whose_pool_is_starved_for_a_while), (Setting, "1"));
+        Assert.True(exitCode == 0 && output.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", StringComparison.Ordinal), output);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task Process_whose_pool_is_starved_for_a_while()
+    {
+        Skipping.Unless(Environment.GetEnvironmentVariable(Setting) is not null, $"It is a part of another test, which sets {Setting}.");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        client.Connect(listener.LocalEndpoint);
+        using var watched = new WatchedSocket(listener.AcceptSocket());
+        var answering = new Strand(Scheduler.OwnThreads).Start(() => AnswerAsync(watched));
+
+        await StarvedPool.OnOwnThreadAsync(() =>
+        {
+            using (new StarvedPool())
+            {
+                Assert.Equal(0, CountReadsOnThePool(client));
+            }
+
+            // Not all, because on a busy machine the pool is late now and then.
+            Assert.InRange(CountReadsOnThePool(client), Pings / 2, Pings);
+        });
+        client.Shutdown(SocketShutdown.Send);
+        await answering;
+    }
+
+    /// <summary>Answers each byte with 1 if a thread of the pool has read it, otherwise with 0.</summary>
+    private static async Task AnswerAsync(WatchedSocket socket)
+    {
+        var buffer = new byte[2];
+        while (await socket.ReceiveAsync(buffer, CancellationToken.None).ConfigureAwait(false) > 0)
+        {
+            buffer[0] = Convert.ToByte(Thread.CurrentThread.IsThreadPoolThread);
+            await socket.SendAsync(buffer.AsMemory(0, 1), CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    private static int CountReadsOnThePool(Socket client) => Enumerable.Range(0, Pings).Sum(_ =>
+    {
+        Thread.Sleep(1); // the next receive waits meanwhile, instead of finding its byte at once
+        var buffer = new byte[1];
+        client.Send(buffer);
+        client.Receive(buffer);
+        return buffer[0];
+    });
+}
