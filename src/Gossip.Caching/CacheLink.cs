@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Gossip.Caching;
 
 /// <summary>A node's reply, or why there is none.</summary>
@@ -10,6 +12,7 @@ internal sealed class CacheLink(IGossipMessaging messages, TimeSpan timeout, Tim
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private readonly RequestOptions _options = new() { Timeout = timeout };
+    private readonly ConditionalWeakTable<ClusterMember, WriteBatcher> _batchers = [];
 
     /// <summary>A reply from another round counts as an error.</summary>
     public async Task<Reply> AskAsync(ClusterMember member, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
@@ -36,6 +39,17 @@ internal sealed class CacheLink(IGossipMessaging messages, TimeSpan timeout, Tim
         {
             return new(default, new GossipCacheException($"{member.Name}: {e.Message}", e));
         }
+    }
+
+    /// <inheritdoc cref="WriteBatcher.Send"/>
+    public PendingWrite Write(ClusterMember member, ulong round, ReadOnlyMemory<byte> request)
+    {
+        if (!_batchers.TryGetValue(member, out var batcher) || batcher.Round != round)
+        {
+            _batchers.AddOrUpdate(member, batcher = new WriteBatcher(this, member, round));
+        }
+
+        return batcher.Send(request);
     }
 
     /// <summary>Waits before the next attempt.</summary>

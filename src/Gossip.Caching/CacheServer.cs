@@ -6,8 +6,6 @@ internal sealed class CacheServer(EntryTable table, RoundKeeper rounds, CacheLin
     /// <summary>What fits into the 64 KiB of an inline handler's reply.</summary>
     private const int MaxQuickItem = 63 << 10;
 
-    private static readonly ReadOnlyMemory<byte> Done = new WireWriter(0).Number((long)Outcome.Done).Written;
-
     /// <exception cref="InvalidDataException">The request is malformed, and nothing has changed.</exception>
     public ReadOnlyMemory<byte> Answer(NodeInstance from, ReadOnlyMemory<byte> request, bool isQuick = false)
     {
@@ -23,10 +21,9 @@ internal sealed class CacheServer(EntryTable table, RoundKeeper rounds, CacheLin
                     : WireWriter.SizeOf(item) is var size && isQuick && size > MaxQuickItem ? Say(Outcome.Large)
                     : new WireWriter(size).Number((long)found).Item(item).Written;
             case Operation.Write:
-                var (written, stamp) = table.Write(round, reader.Item());
-                return Say(written, stamp);
+                return Write(round, reader.Items());
             case Operation.TakeOver:
-                return Say(TakeOver(round, ref reader));
+                return Say(reader.Items().TrueForAll(item => table.TakeOver(round, item) == Outcome.Done) ? Outcome.Done : Outcome.OtherRound);
             default:
                 throw WireReader.Malformed();
         }
@@ -50,20 +47,25 @@ internal sealed class CacheServer(EntryTable table, RoundKeeper rounds, CacheLin
     public static ReadOnlyMemory<byte> ReadRequest(ulong round, string key, bool sharesTouch = true) =>
         WireWriter.Request(Operation.Read, round, (2 * sizeof(long)) + (key.Length * sizeof(char))).Text(key).Number(sharesTouch ? 1 : 0).Written;
 
-    private static ReadOnlyMemory<byte> Say(Outcome outcome, long stamp = 0) =>
-        outcome == Outcome.Done ? Done : new WireWriter(0).Number((long)outcome).Number(stamp).Written;
+    /// <summary>Reads from the reply to a write the stamp that prevented one of its items, or 0.</summary>
+    public static long ReadLater(ReadOnlyMemory<byte> reply, int index) => new WireReader(reply).Skip(1 + index).Stamp();
 
-    private Outcome TakeOver(ulong round, ref WireReader reader)
+    private static ReadOnlyMemory<byte> Say(Outcome outcome) => new WireWriter(0).Number((long)outcome).Written;
+
+    private ReadOnlyMemory<byte> Write(ulong round, List<CacheItem> items)
     {
-        List<CacheItem> items = [];
-        while (reader.HasMore)
+        var reply = new WireWriter(items.Count * sizeof(long)).Number((long)Outcome.Done);
+        foreach (var item in items)
         {
-            items.Add(reader.Item());
+            var (outcome, stamp) = table.Write(round, item);
+            if (outcome == Outcome.OtherRound)
+            {
+                return Say(outcome);
+            }
+
+            reply.Number(outcome == Outcome.Later ? stamp : 0);
         }
 
-        // Each value is copied, or the last entry would keep the whole batch in memory.
-        return items.TrueForAll(item => item.Value is not { } value || table.TakeOver(round, item with { Value = value.ToArray() }) == Outcome.Done)
-            ? Outcome.Done
-            : Outcome.OtherRound;
+        return reply.Written;
     }
 }

@@ -19,7 +19,7 @@ internal enum Outcome
     Done = 1,
     Missing,
 
-    /// <summary>The node has a write with a later stamp, which follows.</summary>
+    /// <summary>The node has a write with a later stamp.</summary>
     Later,
 
     OtherRound,
@@ -40,9 +40,12 @@ internal readonly struct WireWriter(int size)
     /// <summary>That of reads and writes, which are answered on the thread that reads from the network.</summary>
     public const int QuickType = 125;
 
+    /// <summary>The operation and the round.</summary>
+    public const int HeaderSize = 2 * sizeof(long);
+
     private const int NumbersOfAnItem = 7;
 
-    private readonly ArrayBufferWriter<byte> _bytes = new(size + (2 * sizeof(long)));
+    private readonly ArrayBufferWriter<byte> _bytes = new(size + HeaderSize);
 
     public ReadOnlyMemory<byte> Written => _bytes.WrittenMemory;
 
@@ -61,9 +64,10 @@ internal readonly struct WireWriter(int size)
 
     public WireWriter Text(string text) => Bytes(MemoryMarshal.AsBytes(text.AsSpan()));
 
-    public WireWriter Bytes(ReadOnlySpan<byte> bytes)
+    public WireWriter Bytes(ReadOnlySpan<byte> bytes) => Number(bytes.Length).Raw(bytes);
+
+    public WireWriter Raw(ReadOnlySpan<byte> bytes)
     {
-        Number(bytes.Length);
         if (!bytes.IsEmpty)
         {
             _bytes.Write(bytes);
@@ -92,11 +96,17 @@ internal struct WireReader(ReadOnlyMemory<byte> message)
 
     private ReadOnlyMemory<byte> _rest = message;
 
-    public readonly bool HasMore => !_rest.IsEmpty;
+    private readonly bool HasMore => !_rest.IsEmpty;
 
     public long Number() => BinaryPrimitives.ReadInt64LittleEndian(Take(sizeof(long)).Span);
 
     public long Number(long min, long max) => Number() is var number && number >= min && number <= max ? number : throw Malformed();
+
+    public WireReader Skip(int numbers)
+    {
+        Take(numbers * sizeof(long));
+        return this;
+    }
 
     public long Stamp() => Number(0, Large);
 
@@ -114,6 +124,19 @@ internal struct WireReader(ReadOnlyMemory<byte> message)
         }
 
         return new CacheItem(key, Bytes()) { Stamp = stamp, Lifetime = new(lifetime), Sliding = new(sliding), Idle = new(idle), Tags = tags };
+    }
+
+    /// <summary>Reads the items that fill the rest. An entry keeps the memory of its value, so values that share a message are copied.</summary>
+    public List<CacheItem> Items()
+    {
+        List<CacheItem> items = [];
+        while (HasMore)
+        {
+            var item = Item();
+            items.Add(item.Value is { } value && (HasMore || items.Count > 0) ? item with { Value = value.ToArray() } : item);
+        }
+
+        return items;
     }
 
     public static InvalidDataException Malformed() =>

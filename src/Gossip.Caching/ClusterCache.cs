@@ -147,24 +147,23 @@ internal sealed class ClusterCache(
         }
 
         var (owners, request) = (round.OwnersOf(item.Key), Request(item));
-        List<Task<Reply>> replies = new(owners.Length);
+        List<PendingWrite> writes = new(owners.Length);
         foreach (var owner in owners)
         {
-            replies.Add(AskAsync(owner, request, cancellationToken));
+            writes.Add(Write(owner, round.Id, request));
         }
 
         if (isEverywhere || !round.IsSettled)
         {
             var removal = Request(CacheItem.Removal(item.Key) with { Stamp = item.Stamp });
-            replies.AddRange(round.Members.Except(owners).Select(member => AskAsync(member, removal, cancellationToken)));
+            writes.AddRange(round.Members.Except(owners).Select(member => Write(member, round.Id, removal)));
         }
 
         var (later, failure) = (0L, default(GossipException));
-        foreach (var asking in replies)
+        foreach (var write in writes)
         {
-            var reply = await asking.ConfigureAwait(false);
-            var reader = new WireReader(reply.Bytes);
-            later = reply.Error is null && (Outcome)reader.Number() == Outcome.Later ? Math.Max(later, reader.Stamp()) : later;
+            var reply = await write.Reply.WaitAsync(cancellationToken).ConfigureAwait(false);
+            later = reply.Error is null ? Math.Max(later, CacheServer.ReadLater(reply.Bytes, write.Index)) : later;
             failure ??= reply.Error;
         }
 
@@ -175,13 +174,14 @@ internal sealed class ClusterCache(
 
     private static GossipCacheException NoRound() => new("The nodes of the cache are changing.");
 
-    private Task<Reply> AskAsync(ClusterMember member, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
-    {
-        if (!member.IsLocal)
-        {
-            return link.AskAsync(member, request, cancellationToken);
-        }
+    private PendingWrite Write(ClusterMember member, ulong round, ReadOnlyMemory<byte> request) =>
+        member.IsLocal ? new(AskHereAsync(member, request), Index: 0) : link.Write(member, round, request);
 
+    private Task<Reply> AskAsync(ClusterMember member, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
+        member.IsLocal ? AskHereAsync(member, request) : link.AskAsync(member, request, cancellationToken);
+
+    private Task<Reply> AskHereAsync(ClusterMember member, ReadOnlyMemory<byte> request)
+    {
         var reply = server.Answer(member.Instance, request);
         return Task.FromResult(new Reply(reply, (Outcome)new WireReader(reply).Number() == Outcome.OtherRound ? NoRound() : null));
     }

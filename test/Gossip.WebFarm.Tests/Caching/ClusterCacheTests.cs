@@ -76,6 +76,35 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
+    public async Task Concurrent_writes_share_requests_and_each_learns_its_own_outcome()
+    {
+        await using var script = await CacheScript.StartAsync("ab");
+        await script.AddAsync("c", clockError: TimeSpan.FromHours(1));
+        await script.SettledAsync();
+
+        // Node a must not hear of the higher stamps, or it would write above them at once.
+        var keys = Enumerable.Range(0, Keys).Select(static key => $"{key}").ToList();
+        var owners = script.Nodes["a"].Rounds.Round;
+        foreach (var key in keys.Where(key => !owners.OwnersOf(KeySpace.Key(KeySpace.Distributed, key)).Any(static owner => owner.IsLocal)))
+        {
+            await script.SetAsync("c", key, "earlier");
+        }
+
+        var (requests, allBegun) = (0, new TaskCompletionSource());
+        using var counting = script.Cluster["a"].Messages.UseOutbound(async (message, next, token) =>
+        {
+            Interlocked.Increment(ref requests);
+            await allBegun.Task;
+            return await next(message, token);
+        });
+        var writes = Task.WhenAll(keys.Select(key => script["a"].SetStringAsync(key, key, Token)));
+        Assert.InRange(requests, 2, 4);
+        allBegun.SetResult();
+        await script.Cluster.RunAsync(writes, Token);
+        Assert.Equal(Keys, await script.CountAsync("b", Keys));
+    }
+
+    [Fact]
     public async Task Entries_survive_one_crash_after_the_other()
     {
         await using var script = await CacheScript.StartAsync("abc");
@@ -177,12 +206,16 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
-    public async Task Write_that_cannot_reach_an_owner_fails()
+    public async Task Writes_that_cannot_reach_an_owner_fail()
     {
         await using var script = await CacheScript.StartAsync("ab", new() { Timeout = TimeSpan.FromMilliseconds(100) });
         script.Cluster.Cut("b");
-        var error = await Assert.ThrowsAsync<GossipCacheException>(() => script.SetAsync("a", "key", "value"));
-        Assert.Contains("did not reach its nodes", error.Message, StringComparison.Ordinal);
+        Task[] writes = [script["a"].SetStringAsync("first", "value", Token), script["a"].SetStringAsync("behind it", "value", Token)];
+        foreach (var write in writes)
+        {
+            var error = await Assert.ThrowsAsync<GossipCacheException>(() => script.Cluster.RunAsync(write, Token));
+            Assert.Contains("did not reach its nodes", error.Message, StringComparison.Ordinal);
+        }
     }
 
     [Fact]
@@ -258,7 +291,7 @@ public sealed class ClusterCacheTests
         [
             new NodeStatus(1, 1, 1, 2, 0, [1, 2]).ToRequest(),
             CacheServer.ReadRequest(round, "key"),
-            WireWriter.Request(Operation.Write, round, 0).Item(item).Written,
+            WireWriter.Request(Operation.Write, round, 0).Item(item).Item(item).Written,
             WireWriter.Request(Operation.TakeOver, round, 0).Item(item).Item(item).Written,
         ];
         for (var i = 0; i < 8000; i++)
