@@ -135,6 +135,7 @@ internal sealed class StatefulSet : IAsyncDisposable
         environment["Logging__Console__FormatterOptions__SingleLine"] = "true";
         environment["Logging__Console__FormatterOptions__TimestampFormat"] = "HH:mm:ss.fff ";
         environment["Silo"] = "true";
+        environment["Orleans__Endpoints__AdvertisedIPAddress"] = address; // by itself, a silo on loopback shares 127.0.0.1 with those of other tests
         environment["Orleans__ClusterId"] = environment["Orleans__ServiceId"] = "pods";
         if (_manifest.StartsInOrder)
         {
