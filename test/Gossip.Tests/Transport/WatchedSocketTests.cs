@@ -34,11 +34,11 @@ public sealed class WatchedSocketTests
         {
             using (new StarvedPool())
             {
-                Assert.Equal(0, CountReadsOnThePool(client));
+                Assert.Equal(0, Enumerable.Range(0, Pings).Sum(_ => Ping(client)));
             }
 
             // Not all, because on a busy machine the pool is late now and then.
-            Assert.InRange(CountReadsOnThePool(client), Pings / 2, Pings);
+            Assert.InRange(Enumerable.Range(0, Pings).Sum(_ => PingAfterThePoolHasCaughtUp(client)), Pings * 3 / 4, Pings);
         });
         client.Shutdown(SocketShutdown.Send);
         await answering;
@@ -55,12 +55,20 @@ public sealed class WatchedSocketTests
         }
     }
 
-    private static int CountReadsOnThePool(Socket client) => Enumerable.Range(0, Pings).Sum(_ =>
+    private static int PingAfterThePoolHasCaughtUp(Socket client)
+    {
+        var caughtUp = new TaskCompletionSource();
+        ThreadPool.QueueUserWorkItem(_ => caughtUp.SetResult());
+        caughtUp.Task.Wait();
+        return Ping(client);
+    }
+
+    private static int Ping(Socket client)
     {
         Thread.Sleep(1); // the next receive waits meanwhile, instead of finding its byte at once
         var buffer = new byte[1];
         client.Send(buffer);
         client.Receive(buffer);
         return buffer[0];
-    });
+    }
 }
