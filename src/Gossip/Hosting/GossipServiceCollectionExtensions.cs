@@ -113,8 +113,8 @@ public static class GossipServiceCollectionExtensions
 
     /// <summary>
     /// Adds an <see cref="IDistributedCache"/> backed by the cluster's <see cref="GossipStore"/>, in place of any cache registered earlier. It suits a
-    /// few thousand small entries, such as sessions. The store needs a table, so this method sets <see cref="GossipOptions.Table"/> to its defaults if it
-    /// is null.
+    /// few thousand small entries that must outlast a restart of all nodes. For sessions and other caching, prefer <c>AddGossipCache</c> of the package
+    /// Orleans.Gossip.Caching. The store needs a table, so this method sets <see cref="GossipOptions.Table"/> to its defaults if it is null.
     /// </summary>
     /// <param name="services">The service collection. It must also contain a gossip node, or a silo that uses gossip clustering.</param>
     /// <returns>The service collection.</returns>
