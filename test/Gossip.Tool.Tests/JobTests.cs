@@ -25,11 +25,11 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
         echo started; {Work}
         """;
 
-    /// <summary>Ignores signals, and has an orphan and a child in a process group of its own.</summary>
+    /// <summary>Ignores signals, and has an orphan. Each of the two has a child in a process group of its own. Says "started" when all run.</summary>
     private const string Stubborn = $"""
         trap '' TERM
-        ( ({Work}) & )
-        bash -c 'set -m; (echo started; {Work}) & wait'
+        ( bash -c 'set -m; (: >orphan; {Work}) & wait' & )
+        bash -c 'set -m; (while [ -e job.sh ] && [ ! -e orphan ]; do sleep 0.01; done; echo started; {Work}) & wait'
         """;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gossip-tool-job-");
@@ -58,16 +58,32 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
         await using var next = await cluster.First.Locks.AcquireAsync(signal, cancellationToken: Token).InTime();
     }
 
-    [Fact]
-    public async Task Command_and_its_descendants_end_when_the_tool_is_killed()
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("leader")]
+    public async Task Command_and_its_descendants_end_when_the_tool_is_killed(string verb)
     {
         var command = SystemShell.Command("exec sh job.sh", "echo started& ping -n 1000 127.0.0.1");
-        await using var tool = Start(Stubborn, cluster.CommandLine(["lock", "killed", "--", .. command]));
+        await using var tool = Start(Stubborn, cluster.CommandLine([verb, $"killed-{verb}", "--", .. command]));
         await tool.WhenAsync("started");
 
         tool.Kill();
 
         await tool.WaitForExitAsync();
+    }
+
+    [Fact]
+    public async Task Command_of_an_agent_ends_when_the_tool_is_killed()
+    {
+        await using var output = await ListenAsync(Stubborn);
+        await using var tool = Start(Stubborn, cluster.CommandLine("agent", "--on-topic", $"doomed={Redirect}; exec sh job.sh"));
+        await tool.WhenAsync("Ctrl+C stops it");
+        await PublishAsync("doomed");
+        await output.WhenAsync("started");
+
+        tool.Kill();
+
+        await output.WaitForExitAsync();
     }
 
     [Fact]
@@ -100,8 +116,7 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
         if (verb == "agent")
         {
             await tool.ShowsAsync("Ctrl+C stops it");
-            await Awaiting.UntilAsync(async () =>
-                !(await cluster.First.Topics.PublishAsync("work", 128, MessagePayload.Empty, new() { Timeout = TimeSpan.FromHours(1), Delivery = Delivery.BestEffort }, Token)).IsEmpty);
+            await PublishAsync("work");
         }
 
         await output.WhenAsync("started");
@@ -116,11 +131,13 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
         Assert.Equal(["started", "got TERM", "tidy"], output.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
-    [Fact]
-    public async Task Command_that_ignores_the_signal_is_killed_with_its_descendants()
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("leader")]
+    public async Task Command_that_ignores_the_signal_is_killed_with_its_descendants(string verb)
     {
         await using var output = await ListenAsync(Stubborn);
-        var tool = cluster.Start("lock", "stubborn", "--grace", "10ms", "--", "/bin/sh", "-c", $"{Redirect}; exec sh job.sh");
+        var tool = cluster.Start(verb, $"stubborn-{verb}", "--grace", "10ms", "--", "/bin/sh", "-c", $"{Redirect}; exec sh job.sh");
         await output.WhenAsync("started");
 
         tool.Signal(PosixSignal.SIGTERM);
@@ -262,6 +279,10 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
         Write("job.sh", script);
         return TestProcess.Start(new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = _folder.FullName });
     }
+
+    /// <summary>Publishes once an agent has subscribed, without waiting for its command.</summary>
+    private Task PublishAsync(string topic) => Awaiting.UntilAsync(async () =>
+        !(await cluster.First.Topics.PublishAsync(topic, 128, MessagePayload.Empty, new() { Timeout = TimeSpan.FromHours(1), Delivery = Delivery.BestEffort }, Token)).IsEmpty);
 
     /// <summary>Writes the script, and starts the reader of a named pipe.</summary>
     private async Task<TestProcess> ListenAsync(string script)

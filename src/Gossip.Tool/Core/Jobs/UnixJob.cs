@@ -118,7 +118,8 @@ internal sealed class UnixJob : Job
     {
         _groups.RemoveWhere(static group => !CanSignal(group)); // the number of an empty group can be used again
         var (known, ownGroup) = (_groups.Count, Libc.GetGroup(0));
-        _groups.UnionWith([.. Roots.SelectMany(UnixProcess.Tree).Select(Libc.GetGroup).Where(group => group > 1 && group != ownGroup && CanSignal(group))]);
+        var processes = Roots.Union(UnixProcess.Members(_groups)).SelectMany(UnixProcess.Tree);
+        _groups.UnionWith([.. processes.Select(Libc.GetGroup).Where(group => group > 1 && group != ownGroup && CanSignal(group))]);
         _watchdog.Guard(Roots);
         return _groups.Count > known;
     }

@@ -9,7 +9,7 @@ namespace Gossip.Tool;
 /// <summary>Starts, finds and waits for processes. <see cref="System.Diagnostics.Process"/> cannot start one in a process group of its own.</summary>
 internal static class UnixProcess
 {
-    private const int MaxChildren = 4096;
+    private const int MaxListed = 4096;
 
     private static readonly Lock Gate = new();
     private static int _running;
@@ -89,9 +89,15 @@ internal static class UnixProcess
     /// <summary>Lists a process and its descendants.</summary>
     public static IEnumerable<int> Tree(int process) => Children(process).SelectMany(Tree).Prepend(process);
 
+    /// <summary>Lists the processes of some groups, also those whose parent has ended.</summary>
+    public static IEnumerable<int> Members(IReadOnlySet<int> groups) => OperatingSystem.IsMacOS()
+        ? groups.SelectMany(static group => ListOnMacOS(Libc.ListGroup, group))
+        : ReadOrEmpty(static () => Directory.GetDirectories("/proc"))
+            .Select(static folder => int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var process) ? process : 0)
+            .Where(process => process > 0 && groups.Contains(Libc.GetGroup(process)));
+
     /// <summary>Whether all processes of some groups have ended. In a container without an init process, orphans stay listed after their end.</summary>
-    public static bool AreZombies(IReadOnlySet<int> groups) => OperatingSystem.IsLinux() && Directory.EnumerateDirectories("/proc").All(folder =>
-        !int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var process) || !groups.Contains(Libc.GetGroup(process)) || IsZombie(folder));
+    public static bool AreZombies(IReadOnlySet<int> groups) => OperatingSystem.IsLinux() && Directory.Exists("/proc/self") && Members(groups).All(IsZombie);
 
     /// <summary>Lists the children of the threads in a <c>task</c> folder of Linux. A thread that ends meanwhile does not hide those of the others.</summary>
     public static int[] ChildrenOfThreads(string folder) =>
@@ -101,11 +107,11 @@ internal static class UnixProcess
             .Select(static child => int.Parse(child, CultureInfo.InvariantCulture)),
     ];
 
-    private static bool IsZombie(string folder)
+    private static bool IsZombie(int process)
     {
         try
         {
-            var status = File.ReadAllText($"{folder}/stat");
+            var status = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat"));
             return status.AsSpan(status.LastIndexOf(')') + 1) is [] or [' ', 'Z', ..];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -114,16 +120,15 @@ internal static class UnixProcess
         }
     }
 
-    private static int[] Children(int process)
-    {
-        if (OperatingSystem.IsMacOS())
-        {
-            var children = new int[MaxChildren];
-            _ = Libc.ListChildren(process, children, children.Length * sizeof(int));
-            return [.. children.TakeWhile(static child => child > 0)];
-        }
+    private static int[] Children(int process) => OperatingSystem.IsMacOS()
+        ? ListOnMacOS(Libc.ListChildren, process)
+        : ChildrenOfThreads(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/task"));
 
-        return ChildrenOfThreads(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/task"));
+    private static int[] ListOnMacOS(Func<int, Span<int>, int, int> list, int id)
+    {
+        var processes = new int[MaxListed];
+        _ = list(id, processes, processes.Length * sizeof(int));
+        return [.. processes.TakeWhile(static process => process > 0)];
     }
 
     private static string[] ReadOrEmpty(Func<string[]> read)

@@ -10,7 +10,10 @@ namespace Gossip.Tool;
 /// </summary>
 internal sealed class Watchdog : IDisposable
 {
-    /// <summary>Does not suspend the processes while it lists them: the kernel sends SIGHUP to a suspended group whose parent ends.</summary>
+    /// <summary>
+    /// Looks below every member of a group, because it may not have been told the program's id yet, and because an orphan is below no known process.
+    /// Does not suspend the processes while it lists them: the kernel sends SIGHUP to a suspended group whose parent ends.
+    /// </summary>
     private const string Script = """
         trap '' HUP INT QUIT TERM
         exec >/dev/null 2>&1
@@ -18,9 +21,12 @@ internal sealed class Watchdog : IDisposable
           echo "-$1 $1"
           for child in $(cat /proc/"$1"/task/*/children || pgrep -P "$1"); do tree "$child"; done
         }
+        members() {
+          if [ -e /proc/self/stat ]; then cat /proc/[0-9]*/stat | sed -n "s/ (.*) . [0-9]* $1 [^)]*\$//p"; else pgrep -g "$1"; fi
+        }
         groups=
         while read -r line; do groups=$line; done
-        kill -s KILL -- $(for group in $groups; do tree "$group"; done)
+        kill -s KILL -- $(for group in $groups; do for process in $group $(members "$group"); do tree "$process"; done; done)
         """;
 
     private readonly AnonymousPipeServerStream _pipe = new(PipeDirection.Out);

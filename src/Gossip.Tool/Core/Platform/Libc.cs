@@ -110,6 +110,10 @@ internal static partial class Libc
     [LibraryImport("libproc", EntryPoint = "proc_listchildpids")]
     public static partial int ListChildren(int process, Span<int> children, int bytes);
 
+    /// <summary>Only on macOS.</summary>
+    [LibraryImport("libproc", EntryPoint = "proc_listpgrppids")]
+    public static partial int ListGroup(int group, Span<int> members, int bytes);
+
     [LibraryImport(Name, EntryPoint = "sigaddset")]
     private static partial int AddSignal(Span<byte> set, int signal);
 
