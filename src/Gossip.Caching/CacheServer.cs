@@ -23,7 +23,8 @@ internal sealed class CacheServer(EntryTable table, RoundKeeper rounds, CacheLin
             case Operation.Write:
                 return Write(round, reader.Items());
             case Operation.TakeOver:
-                return Say(reader.Items().TrueForAll(item => table.TakeOver(round, item) == Outcome.Done) ? Outcome.Done : Outcome.OtherRound);
+                var isTaken = reader.Items().TrueForAll(item => item.Value is null || table.TakeOver(round, item) == Outcome.Done);
+                return Say(isTaken ? Outcome.Done : Outcome.OtherRound);
             default:
                 throw WireReader.Malformed();
         }

@@ -45,11 +45,12 @@ internal sealed class ClusterCache(
         cancellationToken.ThrowIfCancellationRequested();
         for (var (start, round) = (time.GetTimestamp(), rounds.Round); ; round = rounds.Round)
         {
-            var (later, error) = await TryWriteAsync(round, item with { Stamp = NextStamp() }, isEverywhere, cancellationToken).ConfigureAwait(false);
+            var (later, error) = await TryWriteAsync(round, item with { Stamp = NextStamp() }, isEverywhere, start, cancellationToken)
+                .ConfigureAwait(false);
             if (error is null && later > 0)
             {
                 // Another node's clock may be ahead. A write that even this second attempt loses to was concurrent with it.
-                (_, error) = await TryWriteAsync(round, item with { Stamp = NextStamp(later) }, isEverywhere, cancellationToken).ConfigureAwait(false);
+                (_, error) = await TryWriteAsync(round, item with { Stamp = NextStamp(later) }, isEverywhere, start, cancellationToken).ConfigureAwait(false);
             }
 
             if (error is null)
@@ -74,7 +75,8 @@ internal sealed class ClusterCache(
         }
 
         metrics.CountWrite();
-        return await TryWriteAsync(round, item with { Stamp = since.Stamp }, isEverywhere, cancellationToken).ConfigureAwait(false) is (0, null);
+        return await TryWriteAsync(round, item with { Stamp = since.Stamp }, isEverywhere, time.GetTimestamp(), cancellationToken).ConfigureAwait(false)
+            is (0, null);
     }
 
     /// <inheritdoc cref="EntryTable.IsWritten"/>
@@ -100,7 +102,7 @@ internal sealed class ClusterCache(
     {
         for (var start = time.GetTimestamp(); ;)
         {
-            var (item, error) = await TryReadAsync(rounds.Round, key, cancellationToken).ConfigureAwait(false);
+            var (item, error) = await TryReadAsync(rounds.Round, key, start, cancellationToken).ConfigureAwait(false);
             if (item is not null || error is null)
             {
                 metrics.CountRead(item is null ? ReadResult.Miss : ReadResult.Remote);
@@ -112,7 +114,7 @@ internal sealed class ClusterCache(
     }
 
     /// <summary>Any value that a node of the round has is current. A miss counts only if all that could have the key say so.</summary>
-    private async Task<(CacheItem? Item, GossipException? Error)> TryReadAsync(Round round, string key, CancellationToken cancellationToken)
+    private async Task<(CacheItem? Item, GossipException? Error)> TryReadAsync(Round round, string key, long start, CancellationToken cancellationToken)
     {
         if (round.Id == Round.None)
         {
@@ -122,10 +124,10 @@ internal sealed class ClusterCache(
         var (owners, request, failure) = (round.OwnersOf(key), CacheServer.ReadRequest(round.Id, key), default(GossipException));
 
         // The owners come last, because a previous owner drops an entry only after they have it.
-        List<Task<Reply>> previous = round.IsSettled ? [] : [.. round.Members.Except(owners).Select(member => AskAsync(member, request, cancellationToken))];
+        List<Task<Reply>> previous = round.IsSettled ? [] : [.. round.Members.Except(owners).Select(AskAsync)];
         for (var i = 0; i < previous.Count + owners.Length; i++)
         {
-            var reply = await (i < previous.Count ? previous[i] : AskAsync(owners[i - previous.Count], request, cancellationToken)).ConfigureAwait(false);
+            var reply = await (i < previous.Count ? previous[i] : AskAsync(owners[i - previous.Count])).ConfigureAwait(false);
             var reader = new WireReader(reply.Bytes);
             if (reply.Error is null && (Outcome)reader.Number() == Outcome.Done)
             {
@@ -136,10 +138,13 @@ internal sealed class ClusterCache(
         }
 
         return (null, failure);
+
+        Task<Reply> AskAsync(ClusterMember member) => member.IsLocal ? AskHereAsync(member, request) : link.AskAsync(member, request, start, cancellationToken);
     }
 
     /// <returns>The highest stamp of a write that prevented this one, or 0.</returns>
-    private async Task<(long Later, GossipException? Error)> TryWriteAsync(Round round, CacheItem item, bool isEverywhere, CancellationToken cancellationToken)
+    private async Task<(long Later, GossipException? Error)> TryWriteAsync(
+        Round round, CacheItem item, bool isEverywhere, long start, CancellationToken cancellationToken)
     {
         if (round.Id == Round.None)
         {
@@ -150,13 +155,13 @@ internal sealed class ClusterCache(
         List<PendingWrite> writes = new(owners.Length);
         foreach (var owner in owners)
         {
-            writes.Add(Write(owner, round.Id, request));
+            writes.Add(Write(owner, round.Id, request, start));
         }
 
         if (isEverywhere || !round.IsSettled)
         {
             var removal = Request(CacheItem.Removal(item.Key) with { Stamp = item.Stamp });
-            writes.AddRange(round.Members.Except(owners).Select(member => Write(member, round.Id, removal)));
+            writes.AddRange(round.Members.Except(owners).Select(member => Write(member, round.Id, removal, start)));
         }
 
         var (later, failure) = (0L, default(GossipException));
@@ -174,11 +179,8 @@ internal sealed class ClusterCache(
 
     private static GossipCacheException NoRound() => new("The nodes of the cache are changing.");
 
-    private PendingWrite Write(ClusterMember member, ulong round, ReadOnlyMemory<byte> request) =>
-        member.IsLocal ? new(AskHereAsync(member, request), Index: 0) : link.Write(member, round, request);
-
-    private Task<Reply> AskAsync(ClusterMember member, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-        member.IsLocal ? AskHereAsync(member, request) : link.AskAsync(member, request, cancellationToken);
+    private PendingWrite Write(ClusterMember member, ulong round, ReadOnlyMemory<byte> request, long start) =>
+        member.IsLocal ? new(AskHereAsync(member, request), Index: 0) : link.Write(member, round, request, start);
 
     private Task<Reply> AskHereAsync(ClusterMember member, ReadOnlyMemory<byte> request)
     {

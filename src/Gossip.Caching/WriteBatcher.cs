@@ -17,15 +17,15 @@ internal sealed class WriteBatcher(CacheLink link, ClusterMember member, ulong r
 
     public ulong Round => round;
 
-    /// <summary>Sends a request that has one item. Failures are in its reply.</summary>
-    public PendingWrite Send(ReadOnlyMemory<byte> request)
+    /// <summary>Sends a request that has one item, for a call that began at <paramref name="start"/>. Failures are in its reply.</summary>
+    public PendingWrite Send(ReadOnlyMemory<byte> request, long start)
     {
         Batch batch;
         PendingWrite write;
         lock (_gate)
         {
-            batch = _waiting ??= new();
-            write = batch.Add(request);
+            batch = _waiting ??= new(mayBeShared: _underWay > 0);
+            write = batch.Add(request, start);
             if (_underWay > 0 && batch.Bytes < FullBytes)
             {
                 return write;
@@ -40,35 +40,40 @@ internal sealed class WriteBatcher(CacheLink link, ClusterMember member, ulong r
 
     private async Task SendAsync(Batch batch)
     {
-        var reply = await link.AskAsync(member, batch.ToRequest(round), CancellationToken.None).ConfigureAwait(false);
+        var reply = await link.AskAsync(member, batch.ToRequest(round), batch.Start, CancellationToken.None).ConfigureAwait(false);
         Batch? next;
         lock (_gate)
         {
             (next, _waiting) = (_waiting, null);
-            _underWay -= next is null || reply.Error is not null ? 1 : 0;
+            _underWay -= next is null ? 1 : 0;
         }
 
-        // The next batch comes first, because a writer continues on this thread. After an error its writers try again, each within its own timeout.
+        // The next batch comes first, because a writer may continue on this thread.
         if (next is not null)
         {
             Activity.Current = null; // or all later batches would join the trace of the first writer
-            _ = reply.Error is null ? SendAsync(next) : Task.Run(() => next.Answered.SetResult(reply));
+            _ = SendAsync(next);
         }
 
         batch.Answered.SetResult(reply);
     }
 
-    private sealed class Batch
+    private sealed class Batch(bool mayBeShared)
     {
         private readonly List<ReadOnlyMemory<byte>> _requests = [];
 
-        public TaskCompletionSource<Reply> Answered { get; } = new();
+        /// <summary>Writers that share a reply continue on the thread pool, so one that blocks does not hold up the others.</summary>
+        public TaskCompletionSource<Reply> Answered { get; } = new(mayBeShared ? TaskCreationOptions.RunContinuationsAsynchronously : default);
+
+        /// <summary>The start of the oldest call. When that one runs out of time, the others try again.</summary>
+        public long Start { get; private set; } = long.MaxValue;
 
         public int Bytes { get; private set; }
 
-        public PendingWrite Add(ReadOnlyMemory<byte> request)
+        public PendingWrite Add(ReadOnlyMemory<byte> request, long start)
         {
             _requests.Add(request);
+            Start = Math.Min(Start, start);
             Bytes += request.Length - WireWriter.HeaderSize;
             return new(Answered.Task, _requests.Count - 1);
         }

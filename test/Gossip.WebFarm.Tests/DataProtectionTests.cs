@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Xunit;
 
@@ -29,6 +30,29 @@ public sealed class DataProtectionTests
         var cookies = apps.Select(static app => Protector(app).Protect("ann")).ToList();
         Assert.Single(await apps[0].Node().Store.ListAsync("data-protection/", Token));
         Assert.All(apps, app => Assert.All(cookies, cookie => Assert.Equal("ann", Protector(app).Unprotect(cookie))));
+        var sums = await Task.WhenAll(apps.Select(static app => app.MeasureAsync("gossip.data_protection.", "data-protection.md")));
+        Assert.Equal((3, 1), (sums.Sum(static sum => sum["keys"]), sums.Sum(static sum => sum["created"])));
+    }
+
+    [Fact]
+    public async Task Without_a_majority_cookies_go_on_and_the_health_check_is_degraded_until_it_is_back()
+    {
+        const string Check = "gossip-data-protection";
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        var voter = await StartAsync(cluster, "voter");
+        var cookie = Protector(voter).Protect([7]);
+        var other = await StartAsync(cluster, "other", static options => (options.Table!.Votes, options.Table.OperationTimeout) = (false, TimeSpan.FromSeconds(2)));
+        await Awaiting.UntilAsync(() => Record.Exception(() => Protector(other).Unprotect(cookie)) is null);
+
+        await voter.StopAsync(Token);
+        byte[] ofUnknownKey = [.. cookie[..4], .. Guid.NewGuid().ToByteArray(), .. cookie[20..]];
+        Assert.Throws<CryptographicException>(() => Protector(other).Unprotect(ofUnknownKey));
+        Assert.Equal([7], Protector(other).Unprotect(cookie));
+        Assert.Equal([8], Protector(other).Unprotect(Protector(other).Protect([8])));
+        Assert.Equal(HealthStatus.Degraded, await other.HealthAsync(Check));
+
+        await StartAsync(cluster, "voter");
+        await Awaiting.UntilAsync(async () => await other.HealthAsync(Check) == HealthStatus.Healthy);
     }
 
     [Fact]

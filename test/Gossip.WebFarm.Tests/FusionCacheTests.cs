@@ -4,6 +4,7 @@ using Gossip.Fusion;
 using Gossip.Testing;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -20,20 +21,25 @@ public sealed class FusionCacheTests
     {
         await using var cluster = new LocalCluster();
         var local = new FusionCacheEntryOptions(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true };
-        var (first, second) = (await StartAsync(), await StartAsync());
+        var (sender, second) = (await StartAsync(), (await StartAsync()).Get<IFusionCacheProvider>());
+        var prices = sender.Get<IFusionCacheProvider>().GetCache("prices");
         await cluster.FormedAsync();
         await second.GetCache("prices").SetAsync("tea", 3, local, token: Token);
         await second.GetCache("stock").SetAsync("tea", 9, local, token: Token);
 
-        await first.GetCache("prices").RemoveAsync("tea", token: Token);
-        await Awaiting.UntilAsync(async () => !(await second.GetCache("prices").TryGetAsync<int>("tea", token: Token)).HasValue);
+        var sums = await sender.MeasureAsync("gossip.fusion_cache.", "caching.md", async () =>
+        {
+            await prices.RemoveAsync("tea", new FusionCacheEntryOptions { AllowBackgroundBackplaneOperations = false }, Token);
+            await Awaiting.UntilAsync(async () => !(await second.GetCache("prices").TryGetAsync<int>("tea", token: Token)).HasValue);
+        });
+        Assert.Equal(1, sums["notifications"]);
         Assert.Equal(9, await second.GetCache("stock").GetOrDefaultAsync<int>("tea", token: Token));
 
-        async Task<IFusionCacheProvider> StartAsync() => (await cluster.AddWebAsync(static builder =>
+        Task<WebApplication> StartAsync() => cluster.AddWebAsync(static builder =>
         {
             builder.Services.AddFusionCache("prices").WithGossipBackplane();
             builder.Services.AddFusionCache("stock").WithGossipBackplane();
-        })).Get<IFusionCacheProvider>();
+        });
     }
 
     [Fact]

@@ -91,6 +91,16 @@ public sealed class ScheduleTests
         var app = await cluster.AddWebAsync(builder => builder.Services.AddSingleton(runs).AddGossipSchedule<FailingJob>("* * * * * *"));
 
         Assert.True((await runs.NextAsync()).Time < (await runs.NextAsync()).Time);
+        var sums = await app.MeasureAsync("gossip.schedule.", "schedules.md", async () =>
+        {
+            for (var start = TimeProvider.System.GetUtcNow(); (await runs.NextAsync()).Time <= start;)
+            {
+                // Until a run has begun after the listener. It is counted before the next one begins.
+            }
+
+            await runs.NextAsync();
+        });
+        Assert.True(sums["occurrences"] > 0);
         var health = await app.Get<HealthCheckService>().CheckHealthAsync(static check => check.Name.StartsWith("gossip-schedule", StringComparison.Ordinal), Token);
         Assert.Contains("no paper", health.Entries.Single().Value.Description, StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Degraded, health.Status);

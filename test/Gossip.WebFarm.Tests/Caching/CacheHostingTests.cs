@@ -1,8 +1,6 @@
-using System.Diagnostics.Metrics;
 using Gossip.Caching;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
-using Gossip.Tests.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Http;
@@ -75,22 +73,10 @@ public sealed class CacheHostingTests
         var app = await cluster.AddWebAsync(static builder => builder.Services.AddGossipCache());
         await app.Get<IDistributedCache>().SetStringAsync("key", "value", Token);
         Assert.Equal("value", await app.Get<IDistributedCache>().GetStringAsync("key", Token));
-        Assert.Equal(HealthStatus.Healthy, (await app.Get<HealthCheckService>().CheckHealthAsync(static check => check.Name == "gossip-cache", Token)).Status);
+        Assert.Equal(HealthStatus.Healthy, await app.HealthAsync("gossip-cache"));
 
-        Dictionary<string, long> sums = [];
-        using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, _) =>
-        {
-            if (instrument.Meter.Scope == app.Get<IMeterFactory>() && instrument.Name.StartsWith("gossip.cache.", StringComparison.Ordinal))
-            {
-                Assert.Contains($"`{instrument.Name}`", RepositoryFile.Read("docs", "caching.md"), StringComparison.Ordinal);
-                listener.EnableMeasurementEvents(instrument);
-            }
-        };
-        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => sums[instrument.Name] = sums.GetValueOrDefault(instrument.Name) + value);
-        listener.Start();
-        listener.RecordObservableInstruments();
-        Assert.Equal((1, 1), (sums["gossip.cache.reads"], sums["gossip.cache.writes"]));
+        var sums = await app.MeasureAsync("gossip.cache.", "caching.md");
+        Assert.Equal((1, 1), (sums["reads"], sums["writes"]));
     }
 
     [Fact]

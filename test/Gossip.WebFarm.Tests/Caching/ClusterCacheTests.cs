@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using Gossip.Caching;
 using Gossip.Tests;
 using Microsoft.Extensions.Caching.Distributed;
@@ -206,15 +207,48 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
-    public async Task Writes_that_cannot_reach_an_owner_fail()
+    public async Task Writes_that_cannot_reach_an_owner_fail_within_their_timeout()
     {
-        await using var script = await CacheScript.StartAsync("ab", new() { Timeout = TimeSpan.FromMilliseconds(100) });
+        var timeout = TimeSpan.FromMilliseconds(100);
+        await using var script = await CacheScript.StartAsync("ab", new() { Timeout = timeout });
+        ConcurrentQueue<TimeSpan> waits = [];
+        using var noting = script.Cluster["a"].Messages.UseOutbound((message, next, token) =>
+        {
+            waits.Enqueue(message.Timeout);
+            return next(message, token);
+        });
         script.Cluster.Cut("b");
-        Task[] writes = [script["a"].SetStringAsync("first", "value", Token), script["a"].SetStringAsync("behind it", "value", Token)];
-        foreach (var write in writes)
+        var first = script["a"].SetStringAsync("first", "value", Token);
+        await script.Cluster.AdvanceAsync(timeout / 4, Token);
+
+        foreach (var write in new[] { first, script["a"].SetStringAsync("behind it", "value", Token) })
         {
             var error = await Assert.ThrowsAsync<GossipCacheException>(() => script.Cluster.RunAsync(write, Token));
             Assert.Contains("did not reach its nodes", error.Message, StringComparison.Ordinal);
+        }
+
+        Assert.InRange(waits.ElementAt(1), TimeSpan.Zero, timeout / 2);
+    }
+
+    [Fact]
+    public async Task Writer_that_blocks_does_not_hold_up_those_that_shared_its_request()
+    {
+        await using var script = await CacheScript.StartAsync("ab");
+        var allBegun = new TaskCompletionSource();
+        using var holding = script.Cluster["a"].Messages.UseOutbound(async (message, next, token) =>
+        {
+            await allBegun.Task;
+            return await next(message, token);
+        });
+        using var both = new Barrier(2);
+        Task[] writes = [script["a"].SetStringAsync("first", "value", Token), WriteAndMeetAsync("second"), WriteAndMeetAsync("third")];
+        allBegun.SetResult();
+        await Task.WhenAll(writes);
+
+        async Task WriteAndMeetAsync(string key)
+        {
+            await script["a"].SetStringAsync(key, "value", Token).ConfigureAwait(false);
+            Assert.True(both.SignalAndWait(TimeSpan.FromSeconds(30), Token));
         }
     }
 

@@ -1,4 +1,5 @@
 using Gossip.SignalR;
+using Gossip.Tests.Transport;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Xunit;
@@ -95,6 +96,31 @@ public sealed class GossipHubLifetimeManagerTests
         {
             Assert.Equal(text, (await script.Cluster.RunAsync(client.ReadAsync(), Token)).Arguments[0]);
         }
+    }
+
+    [Fact]
+    public async Task Client_that_stops_reading_is_disconnected_and_the_others_go_on()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var (stalled, other) = (await script.ConnectAsync("b"), await script.ConnectAsync("b"));
+        var aborted = new TaskCompletionSource();
+        await using var watching = stalled.Context.ConnectionAborted.Register(aborted.SetResult);
+
+        await script.RunAsync(script["a"].SendConnectionAsync(stalled.Id, "text", [new string('x', 2 << 20)], Token));
+        await script.RunAsync(script["a"].SendConnectionAsync(other.Id, "text", ["after"], Token));
+
+        await aborted.Task.InTime();
+        Assert.Equal("after", (await script.Cluster.RunAsync(other.ReadAsync(), Token)).Arguments[0]);
+    }
+
+    [Fact]
+    public async Task Message_beyond_the_limit_is_refused_and_the_next_one_arrives()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var client = await script.ConnectAsync("b");
+        var error = await Assert.ThrowsAsync<ArgumentException>(() => script["a"].SendAllAsync("text", [new string('x', 16 << 20)], Token));
+        Assert.Contains("16 MiB", error.Message, StringComparison.Ordinal);
+        Assert.Equal("", await script.ReceivedAsync("a", client));
     }
 
     [Fact]
