@@ -98,6 +98,12 @@ public static class OrderedNode
                     ["insert", var key] => (await node.Table.InsertRowAsync(key, new byte[] { 1 }, (await node.Table.ReadAllAsync()).Version)).ToString(),
                     ["keys"] => string.Join(' ', (await node.Table.ReadAllAsync()).Rows.Select(row => row.Key)),
                     ["clear"] => await ClearAsync(),
+                    ["stop"] => await StopAsync(node),
+#if STORE
+                    ["set", var key, var text] => $"{await node.Store.SetAsync(key, text) is not null}",
+                    ["get", var key] => (await node.Store.GetAsync(key))?.ReadText() ?? "none",
+                    ["lock", var name] => $"{(await node.Locks.TryAcquireAsync(name))?.Token}",
+#endif
                     _ => "unknown order",
                 };
             }
@@ -106,5 +112,11 @@ public static class OrderedNode
                 return $"{e.GetType().Name}: {e.Message.ReplaceLineEndings(" ")}";
             }
         }
+    }
+
+    private static async Task<string> StopAsync(GossipNode node)
+    {
+        await node.StopAsync();
+        return "stopped";
     }
 }

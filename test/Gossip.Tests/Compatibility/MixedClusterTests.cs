@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
@@ -6,11 +7,12 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>Nodes of version 0.1 and of this version are one cluster: a running one can be upgraded node by node.</summary>
+/// <summary>Nodes of a released version and of this one are one cluster: a running one can be upgraded node by node.</summary>
 [Long]
 public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<ReleasedBuild>
 {
     private const string Released = "aaeff4e"; // version 0.1
+    private const string ReleasedWithStore = "09ecb2bd"; // version 0.2
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -47,6 +49,40 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
             await ReachClientAsync(client, [first, second], ours);
             await SubscribeToManyAsync(assembly, cluster, key, first, ours[1]);
         }
+    }
+
+    [Fact]
+    public async Task Nodes_of_0_2_share_locks_and_the_store_and_are_replaced_one_by_one()
+    {
+        var (assembly, key) = (await source.GetAssemblyAsync(ReleasedWithStore), GossipKeys.Generate());
+        await using var cluster = new LocalCluster();
+        await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, key);
+        await using var second = await ReleasedNode.StartAsync(assembly, cluster.Name, key, first.Address);
+        Assert.Equal("True", await first.DoAsync("set before red"));
+        var token = long.Parse(await first.DoAsync("lock job"), CultureInfo.InvariantCulture);
+
+        ConcurrentQueue<string> heard = [];
+        GossipNode[] ours = [await StartAsync(cluster, key, first.Address, heard), await StartAsync(cluster, key, first.Address, heard)];
+        await using var topic = await ours[0].Topics.SubscribeAsync<Note>("news.*", (note, _, _) => Hear(heard, note), cancellationToken: Token);
+        await MeetAsync([first, second], ours);
+        await TalkAsync(first, ours, heard);
+        await Awaiting.UntilAsync(async () => await ours[0].GetCoordinationStatusAsync(Token) is { Voters.Length: Voters, MissingVoters: 0 });
+
+        await ours[0].Store.SetAsync("during", "green", cancellationToken: Token);
+        Assert.Equal("green", await second.DoAsync("get during"));
+        Assert.Null(await ours[0].Locks.TryAcquireAsync("job", cancellationToken: Token));
+        await using var held = await ours[1].Locks.AcquireAsync("ours", cancellationToken: Token).InTime();
+        Assert.Equal("", await second.DoAsync("lock ours"));
+
+        foreach (var old in new[] { first, second })
+        {
+            await StartAsync(cluster, key, old.Address, heard);
+            Assert.Equal("stopped", await old.DoAsync("stop"));
+        }
+
+        await using var next = await ours[0].Locks.AcquireAsync("job", cancellationToken: Token).InTime();
+        Assert.True(next.Token > token && held.IsHeld);
+        Assert.Equal(["red", "green"], (await ours[1].Store.ListAsync("", Token)).Select(static entry => entry.ReadText()));
     }
 
     [Fact]

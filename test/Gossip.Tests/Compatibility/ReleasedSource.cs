@@ -31,7 +31,7 @@ internal sealed class ReleasedSource : IDisposable
             var program = Directory.CreateDirectory(Path.Combine(source._folder, "test", Program)).FullName;
             foreach (var file in new DirectoryInfo(Path.Combine(root, "test", Program)).EnumerateFiles())
             {
-                file.CopyTo(Path.Combine(program, file.Name));
+                file.CopyTo(Path.Combine(program, file.Name), overwrite: true);
             }
 
             await DemandAsync("dotnet", "build", program, "--disable-build-servers", "-p:RunAnalyzers=false", "-v:q", "-tl:off");
