@@ -185,13 +185,13 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("add the line '#:property PublishAot=false'", output, StringComparison.Ordinal);
     }
 
-    /// <summary>The clone has what is committed.</summary>
+    /// <summary>The clone has the last commit, without history or tags.</summary>
     [Fact]
     public async Task Project_reference_to_a_clone_sends_by_tag()
     {
         Skipping.Unless(Path.Exists(Path.Combine(Build.Checkout, ".git")), "These sources are not in a git repository, so nothing can be cloned.");
         var clone = workshop.NewFolder();
-        await Workshop.RunAsync(clone, "git", "clone", "--quiet", Build.Checkout, ".");
+        await Workshop.RunAsync(clone, "git", "clone", "--quiet", "--depth=1", "--no-tags", "--no-local", Build.Checkout, ".");
         var project = await NewProject.CreateAsync(workshop, "console", "Messages");
         await project.AddReferenceAsync(Path.Combine(clone, "src", "Gossip", "Gossip.csproj"));
         Assert.Contains("worker received: hello", await project.RunAsync(), StringComparison.Ordinal);
