@@ -94,7 +94,7 @@ public sealed class ClusterCacheTests
         var (requests, allBegun) = (0, new TaskCompletionSource());
         using var counting = script.Cluster["a"].Messages.UseOutbound(async (message, next, token) =>
         {
-            Interlocked.Increment(ref requests);
+            Interlocked.Add(ref requests, IsOfCall(message) ? 1 : 0);
             await allBegun.Task;
             return await next(message, token);
         });
@@ -214,7 +214,11 @@ public sealed class ClusterCacheTests
         ConcurrentQueue<TimeSpan> waits = [];
         using var noting = script.Cluster["a"].Messages.UseOutbound((message, next, token) =>
         {
-            waits.Enqueue(message.Timeout);
+            if (IsOfCall(message))
+            {
+                waits.Enqueue(message.Timeout);
+            }
+
             return next(message, token);
         });
         script.Cluster.Cut("b");
@@ -338,6 +342,9 @@ public sealed class ClusterCacheTests
 
         Assert.InRange(refused, 1, 7999);
     }
+
+    /// <summary>Tells reads and writes from a node's status, which it may still send when the round has settled.</summary>
+    private static bool IsOfCall(OutboundMessage message) => message.Type == WireWriter.QuickType;
 
     private static async Task AssertAllReadAsync(CacheScript script, string key, string? value)
     {
