@@ -7,8 +7,8 @@ namespace Gossip.Packages.Tests;
 /// <summary>A folder outside the checkout for new projects, with an empty package cache of its own. Its package sources are those of the machine, and the packages of this checkout.</summary>
 public sealed class Workshop : IDisposable
 {
-    /// <summary>Only keeps a test from hanging: a first restore downloads hundreds of packages.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+    /// <summary>Only keeps a test from hanging: a first restore downloads hundreds of packages, and builds give way to other tests.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(25);
 
     private readonly string _root = Directory.CreateTempSubdirectory("gossip-packages-").FullName;
     private readonly Lazy<Task> _packing;
@@ -88,7 +88,7 @@ public sealed class Workshop : IDisposable
         if (isPatient && !OperatingSystem.IsWindows())
         {
             start.ArgumentList.Insert(0, start.FileName);
-            start.ArgumentList.Insert(0, "-n18"); // one step above the simulations of .ci/run
+            start.ArgumentList.Insert(0, "-n12"); // above the simulations of .ci/run, which nothing else waits for
             start.FileName = "nice";
         }
 
