@@ -33,6 +33,7 @@ public sealed class StoreOptionsTests
             silo => silo.Services.AddSingleton<ILoggerProvider>(log),
             ("Orleans:ClusterId", "4rvav75kd82tnshpexz50sugv"),
             ("Orleans:ServiceId", "9qz92ps4x9vc3trzz4tcgmmwr"),
+            ("Orleans:Endpoints:AdvertisedIPAddress", "127.0.0.1"), // not from Aspire. Without it, Orleans warns on a machine that has no network
             ("Orleans:Endpoints:SiloPort", "20197"),
             ("Orleans:Endpoints:GatewayPort", "20196"),
             ("Orleans:EnableDistributedTracing", "true"),
