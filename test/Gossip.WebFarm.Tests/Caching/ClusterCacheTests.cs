@@ -209,23 +209,25 @@ public sealed class ClusterCacheTests
     [Fact]
     public async Task Writes_that_cannot_reach_an_owner_fail_within_their_timeout()
     {
-        var timeout = TimeSpan.FromMilliseconds(100);
+        var timeout = TimeSpan.FromSeconds(10);
         await using var script = await CacheScript.StartAsync("ab", new() { Timeout = timeout });
-        ConcurrentQueue<TimeSpan> waits = [];
-        using var noting = script.Cluster["a"].Messages.UseOutbound((message, next, token) =>
+        var (waits, halfOver) = (new ConcurrentQueue<TimeSpan>(), new TaskCompletionSource());
+        using var failing = script.Cluster["a"].Messages.UseOutbound(async (message, next, token) =>
         {
-            if (IsOfCall(message))
+            if (!IsOfCall(message))
             {
-                waits.Enqueue(message.Timeout);
+                return await next(message, token);
             }
 
-            return next(message, token);
+            waits.Enqueue(message.Timeout);
+            await halfOver.Task;
+            throw new IOException("The link is down.");
         });
-        script.Cluster.Cut("b");
-        var first = script["a"].SetStringAsync("first", "value", Token);
-        await script.Cluster.AdvanceAsync(timeout / 4, Token);
+        Task[] writes = [script["a"].SetStringAsync("first", "value", Token), script["a"].SetStringAsync("behind it", "value", Token)];
+        await script.Cluster.AdvanceAsync(timeout / 2, Token);
+        halfOver.SetResult();
 
-        foreach (var write in new[] { first, script["a"].SetStringAsync("behind it", "value", Token) })
+        foreach (var write in writes)
         {
             var error = await Assert.ThrowsAsync<GossipCacheException>(() => script.Cluster.RunAsync(write, Token));
             Assert.Contains("did not reach its nodes", error.Message, StringComparison.Ordinal);
