@@ -29,6 +29,7 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         Assert.Equal((member.Id.ToString(), 0.5), (top[0].GetProperty("node").GetString(), top[0].GetProperty("load").GetDouble()));
         Assert.True(top[2].GetProperty("milliseconds").GetDouble() > 0); // an application answers as well
 
+        await agent.ShowsAsync("Ctrl+C stops it");
         Assert.Equal(ExitCode.Success, (await agent.InterruptAsync()).ExitCode);
     }
 
@@ -171,6 +172,7 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var sent = await cluster.First.Messages.SendAsync(Target.Tag("handles in a shell"), 777, MessagePayload.FromText("tea"), cancellationToken: Token);
         Assert.True(sent.Succeeded, sent.ToString());
         await shell.ShowsAsync("tea");
+        await shell.HintsAsync("Ctrl+C ends it");
 
         var result = await shell.InterruptAsync();
         Assert.True(result.ExitCode == ExitCode.Success, result.ToString());

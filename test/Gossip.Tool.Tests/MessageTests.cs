@@ -91,6 +91,7 @@ public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluste
 
         Assert.True(sent.Succeeded, sent.ToString());
         await run.ShowsAsync("""{"count":2}""");
+        await run.HintsAsync("Ctrl+C ends it"); // a message can arrive while the node still starts, and Ctrl+C then gives 130
         Assert.Equal(ExitCode.Success, (await run.InterruptAsync()).ExitCode);
     }
 
