@@ -9,7 +9,20 @@ namespace Gossip.DataProtection;
 /// </summary>
 internal sealed class ClusterKeyRing(IKeyRingProvider rings, ClusterKeyManager keys) : IKeyRingProvider
 {
-    public IKeyRing GetCurrentKeyRing() => new Ring(rings.GetCurrentKeyRing(), keys);
+    private volatile IKeyRing? _last;
+
+    public IKeyRing GetCurrentKeyRing()
+    {
+        try
+        {
+            return _last = new Ring(rings.GetCurrentKeyRing(), keys);
+        }
+        catch (GossipException) when (_last is { } last)
+        {
+            // ASP.NET Core keeps its ring after a failed renewal, but throws the failure at one caller. The health check shows it instead.
+            return last;
+        }
+    }
 
     private sealed class Ring(IKeyRing ring, ClusterKeyManager keys) : IKeyRing
     {

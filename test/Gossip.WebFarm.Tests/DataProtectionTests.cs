@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.DataProtection;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.AspNetCore.Builder;
@@ -45,6 +46,8 @@ public sealed class DataProtectionTests
         await Awaiting.UntilAsync(() => Record.Exception(() => Protector(other).Unprotect(cookie)) is null);
 
         await voter.StopAsync(Token);
+        ((ClusterKeyManager)other.Get<IKeyManager>()).OnChanged(); // the renewal that the next call begins fails while the unknown key is looked for
+        Assert.Equal([7], Protector(other).Unprotect(cookie));
         byte[] ofUnknownKey = [.. cookie[..4], .. Guid.NewGuid().ToByteArray(), .. cookie[20..]];
         Assert.Throws<CryptographicException>(() => Protector(other).Unprotect(ofUnknownKey));
         Assert.Equal([7], Protector(other).Unprotect(cookie));
