@@ -19,6 +19,8 @@ public abstract class HardshipStory : IAsyncLifetime
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Lease = NodeSetup.LeaseTime;
     private static readonly TimeSpan TwoSeconds = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DurableVoterTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SpareVoterTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The time for gossip to find a node dead, and for a coordinator to give up on a spare node that it cannot reach.</summary>
     private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(10 + 15);
@@ -65,14 +67,17 @@ public abstract class HardshipStory : IAsyncLifetime
         AssertWithin("takeover after a crash", killedAt, takeover.At, Lease + TwoSeconds);
         await expiring;
 
-        var replacing = VoterIsReplacedAsync(first, killedAt, TimeSpan.FromSeconds(60));
+        var replacing = VoterIsReplacedAsync(first, killedAt, DurableVoterTimeout);
         await Task.WhenAny(replacing, Task.Delay(TimeSpan.FromSeconds(45), Token)); // a flood all this time would only slow other tests
         await FocusAsync(holder: second, voter: _nodes[4]);
         var spare = await replacing;
         await FocusAsync(holder: second, voter: spare);
         var pausedAt = Stopwatch.GetTimestamp();
         spare.Pause();
-        await FocusAsync(holder: second, voter: await VoterIsReplacedAsync(spare, pausedAt, TimeSpan.FromSeconds(10)));
+
+        // The table's coordinator need not be the holder, and may seat the node behind the cut link. That voter is cut off from the moment the seat was free.
+        var cutOffBefore = Links is not null && spare == _nodes[4] ? Stopwatch.GetElapsedTime(killedAt, pausedAt) - DurableVoterTimeout : TimeSpan.Zero;
+        await FocusAsync(holder: second, voter: await VoterIsReplacedAsync(spare, pausedAt, SpareVoterTimeout, cutOffBefore));
 
         await third.DoAsync("hold");
         await LockIsKeptAsync(second, third);
@@ -190,7 +195,7 @@ public abstract class HardshipStory : IAsyncLifetime
     }
 
     /// <summary>Waits until a spare node has the seat of a missing voter in both registers, and returns the table's new voter.</summary>
-    private async Task<NodeProcess> VoterIsReplacedAsync(NodeProcess missing, long since, TimeSpan delay)
+    private async Task<NodeProcess> VoterIsReplacedAsync(NodeProcess missing, long since, TimeSpan delay, TimeSpan cutOffBefore = default)
     {
         NodeId[] table, lockStore;
         do
@@ -199,7 +204,8 @@ public abstract class HardshipStory : IAsyncLifetime
             var status = await _observer.GetTableStatusAsync(Token);
             (table, lockStore) = ([.. status.Acceptors.Select(static voter => voter.Node)], [.. status.Coordination!.Acceptors.Select(static voter => voter.Node)]);
             Assert.Equal((3, 3), (table.Length, lockStore.Length));
-            Assert.True(table.Contains(missing.Id) || Stopwatch.GetElapsedTime(since) >= delay, "The voter was replaced early.");
+            var absence = cutOffBefore + Stopwatch.GetElapsedTime(since);
+            Assert.True(table.Contains(missing.Id) || absence >= delay, $"The voter was replaced after {absence} instead of at least {delay}.");
             AssertWithin("replacement of a voter", since, Stopwatch.GetTimestamp(), delay + DetectionTime, isFinal: false);
         }
         while (table.Contains(missing.Id) || lockStore.Contains(missing.Id));
