@@ -70,6 +70,22 @@ public sealed class VoterFailureTests
     }
 
     [Fact]
+    public void Node_that_left_an_offer_unanswered_gets_the_seat_30_seconds_later()
+    {
+        Start(4, isDurable: false);
+        _cluster.CutLink(0, 3);
+        Fail(2, Failure.HostDown);
+        WriteFor(10 + 10); // the time of the voter, and of the offer
+        _cluster.Heal();
+
+        WriteFor(28);
+        Assert.Equal([0, 1, 2], Voters());
+
+        WriteFor(4);
+        Assert.Equal([0, 1, 3], Voters());
+    }
+
+    [Fact]
     public void Two_nodes_write_after_a_cut_link_and_the_death_of_the_coordinator()
     {
         Start(3, isDurable: true);
