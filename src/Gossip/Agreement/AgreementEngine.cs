@@ -39,7 +39,7 @@ internal sealed class AgreementEngine
     public AgreementEngine(AgreementSetup setup, Acceptor acceptor, AgreementOutbox outbox, AcceptorHandler? handle = null)
     {
         var random = new SeededRandom(setup.RandomSeed);
-        var proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(random.NextUInt64()), _proposerOutbox, setup.Maintenance);
+        var proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(random.NextUInt64()), _proposerOutbox, setup.Maintenance, acceptor);
         var client = new RegisterClient(
             setup.Self, setup.ClientTiming, new SeededRandom(random.NextUInt64()), _clientOutbox, setup.Answerer is null ? null : acceptor);
         _context = new AgreementContext(setup, outbox, acceptor, proposer, client, random);

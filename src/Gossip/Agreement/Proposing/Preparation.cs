@@ -1,9 +1,12 @@
 namespace Gossip.Agreement;
 
 /// <summary>Phase 1 of Paxos: collects the acceptors' promises for a ballot, and finds the value to build on. Pure (no I/O or clocks).</summary>
-internal sealed class Preparation(ProposerState state)
+internal sealed class Preparation(ProposerState state, Acceptor? own)
 {
     private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> _promises = [];
+
+    /// <summary>The value from which the promises are deltas. Any value is correct here; a recent one keeps them short.</summary>
+    private RegisterValue? _base;
 
     public IReadOnlyDictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> Promises => _promises;
 
@@ -12,17 +15,24 @@ internal sealed class Preparation(ProposerState state)
         state.Enter(ProposerPhase.Preparing);
         state.Ballot = ballot;
         _promises.Clear();
+
+        // The proposer's own value is as old as its last round. Replaying the changes since then can take longer than a lease has left.
+        _base = state.Register.Epoch > 0 && own?.Register == state.Register ? own.Value : state.Value;
         state.Votes.Begin(state.Configuration!, needed);
         Send(state.Votes.Missing);
     }
 
-    public void Forget() => _promises.Clear();
+    public void Forget()
+    {
+        _promises.Clear();
+        _base = null;
+    }
 
     public void Send(IEnumerable<AcceptorId> acceptors)
     {
         foreach (var acceptor in acceptors)
         {
-            state.Send(acceptor, new Prepare(state.Ballot, state.Value?.Position ?? Position.None));
+            state.Send(acceptor, new Prepare(state.Ballot, _base?.Position ?? Position.None));
         }
 
         state.ScheduleResend();
@@ -36,7 +46,7 @@ internal sealed class Preparation(ProposerState state)
             return null;
         }
 
-        if (promise.Delta.ApplyTo(state.Value) is not { } value)
+        if (promise.Delta.ApplyTo(_base) is not { } value)
         {
             state.Send(promise.From, new Prepare(state.Ballot, Position.None)); // requests the whole value
             return null;
@@ -51,7 +61,7 @@ internal sealed class Preparation(ProposerState state)
 
         // Only the value with the highest ballot can have been chosen already, so all further changes must build on it.
         var highest = _promises.Values.Max(static other => other.Accepted);
-        state.Value = _promises.Values.Last(other => other.Accepted == highest).Value;
+        (state.Value, _base) = (_promises.Values.Last(other => other.Accepted == highest).Value, null);
         return (highest, _promises.Values.FirstOrDefault(other => other.Accepted == highest && other.Note is not null).Note);
     }
 }

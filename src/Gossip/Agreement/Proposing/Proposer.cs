@@ -23,14 +23,15 @@ internal sealed class Proposer
     private bool _isRoundHeld;
     private bool _isRoundDue;
 
-    public Proposer(NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null)
+    public Proposer(
+        NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null, Acceptor? own = null)
     {
         (_outbox, _maintenance) = (outbox, maintenance);
         _state = new ProposerState(timing, outbox);
         _queue = new ChangeQueue(outbox);
         _rivals = new Rivals(self, timing, random);
         _change = new VoterChange(_state, timing, outbox);
-        _preparation = new Preparation(_state);
+        _preparation = new Preparation(_state, own);
         _rounds = new Rounds(_state, timing, _queue, _change, _rivals, maintenance);
         _opening = new EpochOpening(_state, outbox, _preparation);
     }
