@@ -68,7 +68,7 @@ public abstract class HardshipStory : IAsyncLifetime
         await expiring;
 
         var replacing = VoterIsReplacedAsync(first, killedAt, DurableVoterTimeout);
-        await Task.WhenAny(replacing, Task.Delay(TimeSpan.FromSeconds(45), Token)); // a flood all this time would only slow other tests
+        await Task.WhenAny(replacing, Task.Delay(TimeSpan.FromSeconds(45), Token)); // a flood all this time would only cost processor time
         await FocusAsync(holder: second, voter: _nodes[4]);
         var spare = await replacing;
         await FocusAsync(holder: second, voter: spare);
@@ -148,7 +148,7 @@ public abstract class HardshipStory : IAsyncLifetime
     private static async Task LockIsKeptAsync(NodeProcess holder, NodeProcess waiter)
     {
         await Task.Delay(Lease * 2, Token);
-        Assert.False(holder.HasLockReport, "The holder lost its lock.");
+        Assert.False(holder.HasLockReport, $"The holder lost its lock:\n{holder.Output}");
         Assert.False(waiter.HasLockReport, "The waiting node got the lock.");
     }
 
@@ -186,7 +186,7 @@ public abstract class HardshipStory : IAsyncLifetime
 
     private async Task LockIsLostWithoutMajorityAsync(NodeProcess holder, NodeProcess[] voters)
     {
-        Assert.False(holder.HasLockReport, "The holder lost its lock.");
+        Assert.False(holder.HasLockReport, $"The holder lost its lock:\n{holder.Output}");
         Array.ForEach(voters, static voter => voter.Pause());
         var pausedAt = Stopwatch.GetTimestamp();
         AssertWithin("loss without a majority", pausedAt, (await holder.ExpectAsync("cancelled")).At, Lease);

@@ -1,4 +1,5 @@
 using Gossip.Tests.Transport;
+using Xunit;
 
 namespace Gossip.Tests.Coordination.Hardship;
 
@@ -62,6 +63,9 @@ public sealed class CutLinkProcessTests : HardshipStory
 }
 
 /// <summary>The holder of the lock has 3000 writes to the store in progress at all times.</summary>
+/// <remarks>The flood takes all the processor time that it gets. Beside it, the nodes of other tests would have a second hardship, and so would its own.</remarks>
+[Collection(nameof(FloodedProcessTests))]
+[CollectionDefinition(nameof(FloodedProcessTests), DisableParallelization = true)]
 public sealed class FloodedProcessTests : HardshipStory
 {
     private protected override Task FocusAsync(NodeProcess holder, NodeProcess voter) => holder.DoAsync("flood");

@@ -31,6 +31,9 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public NodeId Id { get; private set; }
 
+    /// <summary>The node's reports and its log so far.</summary>
+    public string Output => _process.Output;
+
     /// <summary>Whether the node has reported something about its lock that the test has not expected yet.</summary>
     public bool HasLockReport => _lockReports.Reader.TryPeek(out _);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Gossip.Primitives;
+using Gossip.Tests.Security;
 using Xunit;
 
 namespace Gossip.Tests.Coordination.Hardship;
@@ -23,7 +24,8 @@ public sealed class NodeProgram
     {
         var setting = Environment.GetEnvironmentVariable(Setting);
         Skipping.Unless(setting is not null, $"It is a part of another test, which sets {Setting}.");
-        await using var node = await GossipNode.StartAsync(JsonSerializer.Deserialize<NodeSetup>(setting)!.ToOptions(), cancellationToken: Token);
+        using var log = new LogLines(static line => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {line.Replace('@', '/')}")); // @ begins a report
+        await using var node = await GossipNode.StartAsync(JsonSerializer.Deserialize<NodeSetup>(setting)!.ToOptions(), log, cancellationToken: Token);
         Report($"started {node.Id} {node.Runtime.Sockets.LocalEndpoint}");
         await StarvedPool.OnOwnThreadAsync(() => Obey(node));
     }
