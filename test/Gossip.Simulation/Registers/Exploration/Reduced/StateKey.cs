@@ -24,11 +24,12 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     /// The phases in which a proposer reads a field before it writes the field again. In other phases the field does not distinguish states. Fields
     /// that are not listed always count. <c>_promises</c> and <c>Votes</c> are cleared when their phase starts. <c>_proposed</c> and
     /// <c>_nextBallot</c> are set when a round starts. An idle proposer, and one that opens an epoch, takes a new ballot before it sends. The
-    /// promises determine <c>Value</c>. Before that, it only influences how acceptors encode their replies.
+    /// promises determine <c>Value</c>. Before that, it and <c>_base</c> only influence how acceptors encode their replies.
     /// </summary>
     private static readonly Dictionary<FieldInfo, string[]> LivePhases = new()
     {
         [Field<Preparation>("_promises")] = ["Preparing"],
+        [Field<Preparation>("_base")] = [],
         [Field<ProposerState>("Votes")] = ["Preparing", "Accepting", "Installing"],
         [Field<Rounds>("_proposed")] = ["Accepting"],
         [Field<Rounds>("_nextBallot")] = ["Accepting"],
