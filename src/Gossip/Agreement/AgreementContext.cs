@@ -31,6 +31,9 @@ internal sealed record AgreementContext(
 
     public bool HasStoreFailed => Selection.HasStoreFailed;
 
+    /// <summary>Whether the voters include a store that this node had before its current one.</summary>
+    public bool HasLostVoterStore => !IsVoter && Configuration?.HasVoterOn(Setup.Acceptor.Node) == true;
+
     /// <summary>Whether this node should keep a copy of the register, because another node is its only voter.</summary>
     public bool IsStandby => Setup.OffersVote && Client.Register.Epoch > 0 && Configuration is { Acceptors: [var voter] } && voter.Node != Setup.Self.Id;
 

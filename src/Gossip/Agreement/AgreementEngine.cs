@@ -77,6 +77,11 @@ internal sealed class AgreementEngine
 
     public bool HasStoreFailed => _context.HasStoreFailed;
 
+    public bool IsQuorate => _context.IsQuorate;
+
+    /// <summary>Whether this node has a seat, but cannot vote until it has received a copy of the register.</summary>
+    public bool AwaitsCopy => _context.HasLostVoterStore && _context.Selection.OffersVote;
+
     public bool MayStop => _leaving.MayStop;
 
     public AgreementNotice Notice => _notice.Current;
@@ -106,6 +111,7 @@ internal sealed class AgreementEngine
     public void Start(long now)
     {
         _context.NextCheck = now;
+        _diagnosis.OnStarting(now);
         _follower.FollowAcceptor(now);
         _leaving.OnStarted(now);
         _follower.JoinOrigin(now, _handle);
@@ -235,6 +241,9 @@ internal sealed class AgreementEngine
 
     /// <summary>Handles a host that reported that no process listens at an address.</summary>
     public void OnRefused(NodeEndpoint address) => _context.Selection.Departures.OnRefused(address, _context.Peers.Values);
+
+    /// <inheritdoc cref="Bootstrap.OnCalled"/>
+    public void OnCalled(long now, in NodeEndpoint from) => _context.Bootstrap.OnCalled(now, from);
 
     /// <summary>Asks the first voter that is present for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
     /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>
@@ -493,6 +502,7 @@ internal sealed class AgreementEngine
         var step = offersVote
             ? bootstrap.Update(now, _context.Peers.Values, isBound, out var voters, Proposer.IsReconfiguring)
             : bootstrap.Update(now, _context.Peers.Values, isBound: false, out voters);
+        _context.CheckBy(bootstrap.ListensUntil > now ? bootstrap.ListensUntil : long.MaxValue);
         if (step == BootstrapStep.Bind && offersVote && !_follower.TryBind(now, bootstrap.List!, bootstrap.OwnVoterId, lost: default))
         {
             bootstrap.Refuse("it has already voted on another list of bootstrap nodes");

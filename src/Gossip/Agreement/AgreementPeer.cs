@@ -12,10 +12,24 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
 {
     public bool IsPresent => Presence == PeerPresence.Present;
 
+    /// <summary>
+    /// The member's notice about the table, while it has none about the lock store. A node opens the table first, and its first lock store has the same
+    /// <see cref="AgreementNotice.Store"/>.
+    /// </summary>
+    public AgreementNotice? TableNotice { get; init; }
+
     /// <summary>Names a node in a message: by its name, if that is known, and by its address.</summary>
     public static string Describe(NodeId node, NodeEndpoint address) => NodeNames.Find(node) is { } name ? $"{name} at {address}" : $"{address}";
 
     public override string ToString() => Describe(Id, Address);
+
+    /// <summary>
+    /// Whether the member has not opened its store yet, and may have a copy of the register in it. Any used data directory counts, because the known voters
+    /// may be those of an old epoch.
+    /// </summary>
+    public bool MayHaveUnopenedCopy(Configuration voters) => Notice is null && (TableNotice is { } table
+        ? table is { OpenCount: > 1, IsObserver: false } || voters.Contains(new AcceptorId(Id, table.Store))
+        : voters.HasVoterOn(Id));
 
     /// <summary>
     /// Whether an acceptor (a store) of this member is provably lost. Either the member has left and its store was not durable, or the member itself reports

@@ -48,8 +48,11 @@ internal sealed record AgreementSetup
     /// </summary>
     public Func<Configuration?>? PreferredVoters { get; init; }
 
-    /// <summary>Whether a member that announces nothing about the register still has an acceptor's store, and is going to open it.</summary>
-    public Func<AcceptorId, bool>? HasStore { get; init; }
+    /// <summary>
+    /// Whether the store has taken the place of a damaged one. The damaged files may hold the only copy of some writes, so only an operator gives them up. The
+    /// node therefore creates no first register, and the loss of its earlier store does not count towards an automatic succession.
+    /// </summary>
+    public bool ReplacesDamagedStore { get; init; }
 
     /// <summary>Whether the store outlives the process.</summary>
     public bool IsDurable { get; init; }

@@ -5,6 +5,8 @@ namespace Gossip.Agreement;
 /// <summary>Explains why changes cannot be decided, for exception messages and status reports.</summary>
 internal sealed class Diagnosis(AgreementContext context, Succession succession)
 {
+    private long _newUntil = long.MinValue;
+
     /// <summary>The cause and the remedy of the last failure of this node's store.</summary>
     public string StoreTrouble { get; set; } = "";
 
@@ -15,15 +17,28 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     public static string AdviseOnMissingMajority(string register) => $"Start the missing voters again. If they are lost for good, {AdviseRecovery(register)}.";
 
     /// <summary>Gets the state of a voter on another node as gossip shows it, and a description of its problem, if any.</summary>
-    public static (TableVoterState State, string Trouble) DiagnosePeer(AcceptorId voter, AgreementPeer? peer) => peer switch
+    /// <param name="voter">The voter.</param>
+    /// <param name="peer">Its node.</param>
+    /// <param name="isNew">Whether the register has just been created, so that its voters have had no time to announce their stores.</param>
+    public static (TableVoterState State, string Trouble) DiagnosePeer(AcceptorId voter, AgreementPeer? peer, bool isNew) => peer switch
     {
         null => (TableVoterState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
         { Notice: { } notice } when notice.Store != voter.Store => (TableVoterState.Lost, $"{peer} restarted with a different store"),
         { Presence: PeerPresence.Left } => (peer.Notice is { IsDurable: false } ? TableVoterState.Lost : TableVoterState.Missing, $"{peer} has left"),
         { Presence: PeerPresence.Dead } => (TableVoterState.Missing, $"{peer} is dead or cut off"),
+        { Notice: null } when !isNew => (TableVoterState.Missing, $"{peer} has not opened its store yet; see its log if that lasts"),
         { Notice.OffersVote: false } => (TableVoterState.Lost, $"{peer} does not vote; see its log"),
         _ => (TableVoterState.Serving, ""),
     };
+
+    /// <summary>Call it before the engine joins a register.</summary>
+    public void OnStarting(long now)
+    {
+        if (context.Setup is { Origin.HasInitialVoters: true, ReplacesDamagedStore: false } && !context.Acceptor.KnowsRegister)
+        {
+            _newUntil = now + context.Setup.BootstrapTiming.NoticeTimeout.Ticks;
+        }
+    }
 
     /// <summary>Describes what prevents this node's changes from being decided, and what to do.</summary>
     public string DescribeUnavailability(long now)
@@ -60,7 +75,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
             + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount < configuration.Majority
                 ? $"{context.Setup.MissingVotersHint} {AdviseOnMissingMajority(context.Setup.Name)}"
-                : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableVoterState.Missing)
+                : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableVoterState.Missing && !context.IsPresent(voter.Node))
                 ? " Start the missing voter again, or add a node that replaces it. "
                     + $"To continue without it, remove it with `gossip table remove` or {nameof(GossipNode)}.{nameof(GossipNode.RemoveVoterAsync)}."
                 : "");
@@ -101,8 +116,15 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
                 : (TableVoterState.Serving, "");
         }
 
+        if (voter.Node == context.Setup.Self.Id)
+        {
+            return (TableVoterState.Lost, context.Setup.ReplacesDamagedStore
+                ? "this node's own store was damaged, so it needs a new copy from a majority; see its log"
+                : "this node restarted with a different store");
+        }
+
         var peer = context.Peers.GetValueOrDefault(voter.Node);
-        var announced = DiagnosePeer(voter, peer);
+        var announced = DiagnosePeer(voter, peer, isNew: now < _newUntil);
         return announced.State == TableVoterState.Serving && context.IsLeading
             && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout)
                 ? (TableVoterState.Silent, $"{peer} does not answer")

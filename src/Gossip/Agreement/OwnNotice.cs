@@ -14,7 +14,7 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
             var bootstrapList = succession.ActiveBootstrap.OwnIndex >= 0 ? succession.ActiveBootstrap.List!.Id : Guid.Empty;
             var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !succession.Loss.IsFinal);
             var hasFailed = !offersVote && !context.Selection.HasWithdrawn;
-            var lostStoreEpoch = HasLostVoterStore ? context.Configuration!.Epoch : 0;
+            var lostStoreEpoch = context.HasLostVoterStore && !context.Setup.ReplacesDamagedStore ? context.Configuration!.Epoch : 0;
             var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
                 && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
                 && reported.HasFailed == hasFailed && reported.StoreObservations == storeObserver.Observations;
@@ -40,8 +40,4 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
             };
         }
     }
-
-    /// <summary>Whether the voters include a store that this node had before its current one.</summary>
-    private bool HasLostVoterStore =>
-        context.Configuration?.Acceptors.Any(voter => voter.Node == context.Setup.Acceptor.Node && voter != context.Setup.Acceptor) == true;
 }

@@ -23,6 +23,7 @@ internal sealed class EngineContext
         Awareness = new Awareness(options.Timing.AwarenessMax);
         Packets = new PacketComposer(this);
         Rumours = new Disseminator(this);
+        Guard = new TableGuard(this);
     }
 
     public EngineOptions Options { get; }
@@ -40,6 +41,8 @@ internal sealed class EngineContext
     public PacketComposer Packets { get; }
 
     public Disseminator Rumours { get; }
+
+    public TableGuard Guard { get; }
 
     public Member Self => Table.Local;
 

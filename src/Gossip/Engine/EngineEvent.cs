@@ -38,6 +38,12 @@ internal enum EngineEventKind
 
     /// <summary>A client has polled this node, which is its contact.</summary>
     ClientPolled,
+
+    /// <summary>This node has no table, and has heard from a node outside its view that has one.</summary>
+    Called,
+
+    /// <summary>This node has met the nodes of another table. <see cref="EngineEvent.Reason"/> names the side to stop.</summary>
+    OtherTable,
 }
 
 /// <summary>The outcome of a join.</summary>
@@ -59,6 +65,7 @@ internal enum JoinStatus
     TlsMismatch = 13,
     CertificateRefused = 14,
     NodeIdRefused = 15,
+    OtherTable = 16,
 }
 
 /// <summary>An event for the engine's owner. The kind determines which properties are set.</summary>

@@ -25,6 +25,7 @@ internal sealed class GossipEngine
     private readonly BroadcastWindow _window;
     private readonly BroadcastRepair _repair;
     private readonly ClientContact _contact;
+    private readonly TableCalls _calls;
     private readonly PacketHandler _packets;
     private bool _isAnnouncingLeave;
     private byte _version;
@@ -51,7 +52,9 @@ internal sealed class GossipEngine
         _leave = new LeaveProtocol(_context);
         _broadcasts = new Broadcasts(_context, _window, _repair, broadcastTiming);
         _contact = new ClientContact(_context, _antiEntropy);
-        _packets = new PacketHandler(_context, _rules, _detector, _paths, _antiEntropy, _facts, _join, _leave, _introduction, _broadcasts, _repair, _contact);
+        _calls = new TableCalls(_context, _join, _ownFacts);
+        _packets = new PacketHandler(
+            _context, _rules, _detector, _paths, _antiEntropy, _facts, _join, _leave, _introduction, _broadcasts, _repair, _contact, _calls);
         _rules.Revived = CatchUpWith;
         var self = _context.Table.TryAdd(options.Self, options.Endpoint, out _)!;
         self.Traits = options.Traits;
@@ -95,6 +98,7 @@ internal sealed class GossipEngine
             next = Math.Min(next, Math.Min(_facts.NextDeadline, _join.NextDeadline));
             next = Math.Min(next, Math.Min(_leave.NextDeadline, _reaper.NextDeadline));
             next = Math.Min(next, Math.Min(_introduction.NextDeadline, _paths.NextDeadline));
+            next = Math.Min(next, _calls.NextDeadline);
             return Math.Min(next, Math.Min(_repair.NextDeadline, _context.Rumours.NextDeadline));
         }
     }
@@ -137,6 +141,7 @@ internal sealed class GossipEngine
         _rules.OnTick();
         _contact.OnTick();
         _reconnector.OnTick();
+        _calls.OnTick();
         _reaper.OnTick();
         _facts.OnTick();
         _antiEntropy.OnTick();
@@ -180,10 +185,10 @@ internal sealed class GossipEngine
     }
 
     /// <summary>Handles a datagram that could not be sent. The failure suggests that this node itself is unhealthy (Lifeguard §IV-A).</summary>
-    public void OnSendFailed(in Moment now)
+    public void OnSendFailed(in Moment now, in NodeEndpoint to = default)
     {
         _context.Now = now;
-        if (now.Ticks >= _nextSendFailurePenalty && !_paths.IsRetrying)
+        if (now.Ticks >= _nextSendFailurePenalty && !_paths.IsRetrying && !_calls.IsCalling(to))
         {
             // A burst of errors counts once.
             _nextSendFailurePenalty = now.Ticks + Options.Timing.ProbeInterval.Ticks;
@@ -229,6 +234,19 @@ internal sealed class GossipEngine
         _join.Join(endpoint, token);
     }
 
+    /// <inheritdoc cref="TableGuard.AllowMerge"/>
+    public void AllowMerge(in Moment now)
+    {
+        _context.Now = now;
+        _context.Guard.AllowMerge();
+    }
+
+    public void SetTable(in Moment now, OwnTable? table)
+    {
+        _context.Now = now;
+        _calls.SetTable(table);
+    }
+
     public void AnnounceLeaving(in Moment now)
     {
         _context.Now = now;
@@ -264,11 +282,12 @@ internal sealed class GossipEngine
         _ownFacts.Change(changes);
     }
 
-    /// <summary>Copies the tags and metadata from the engine of this node's previous generation.</summary>
+    /// <summary>Copies the tags, the metadata and the table from the engine of this node's previous generation.</summary>
     public void InheritFacts(in Moment now, GossipEngine previous)
     {
         _context.Now = now;
-        _ownFacts.Change([.. previous._context.Self.Facts.ToChanges()]);
+        _ownFacts.Change([.. previous._context.Self.Facts.ToChanges().Where(static fact => fact is not { Kind: FactKind.System, Key: TableRivalry.FactKey })]);
+        _calls.SetTable(previous._context.Guard.Own);
     }
 
     /// <summary>Joins the cluster through a few of the members that this node's previous generation knew.</summary>

@@ -78,6 +78,7 @@ internal sealed class PacketComposer(EngineContext context)
 
         if (source.IsStream)
         {
+            context.Guard.WriteMark(ref writer);
             context.Outbox.Commit(TransmitPath.Connection, source.Endpoint, source.ConnectionId, writer.Position);
             return;
         }
@@ -94,8 +95,14 @@ internal sealed class PacketComposer(EngineContext context)
 
     public void SendFrame(ref WireWriter writer, in NodeEndpoint to) => Send(ref writer, TransmitPath.Stream, to);
 
-    public void Send(ref WireWriter writer, TransmitPath path, in NodeEndpoint to) =>
+    /// <summary>Sends a frame that a node of another table accepts too.</summary>
+    public void SendUnmarkedFrame(ref WireWriter writer, in NodeEndpoint to) => context.Outbox.Commit(TransmitPath.Stream, to, 0, writer.Position);
+
+    public void Send(ref WireWriter writer, TransmitPath path, in NodeEndpoint to)
+    {
+        context.Guard.WriteMark(ref writer);
         context.Outbox.Commit(path, to, 0, writer.Position);
+    }
 
     private WireWriter Begin(int size, byte? version = null)
     {

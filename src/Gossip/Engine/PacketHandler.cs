@@ -18,7 +18,8 @@ internal sealed class PacketHandler(
     Introduction introduction,
     Broadcasts broadcasts,
     BroadcastRepair repair,
-    ClientContact contact)
+    ClientContact contact,
+    TableCalls calls)
 {
     private int _seenSyncKinds;
 
@@ -47,6 +48,13 @@ internal sealed class PacketHandler(
 
         context.LastReceivedVersion = header.Version;
         context.Table.TryFind(header.Sender.Id, out var sender);
+        var isInside = context.Options.IsClient || (sender is { IsPresent: true } && sender.Instance == header.Sender);
+        var outside = isInside ? default : OutsidePacket.Read(body);
+        if (outside.Mark is { } mark && !Admit(mark, outside, header, source, sender, body))
+        {
+            return;
+        }
+
         if (sender is not null && sender.Instance.Generation != header.Sender.Generation)
         {
             if (sender.Instance.Generation > header.Sender.Generation)
@@ -63,11 +71,14 @@ internal sealed class PacketHandler(
             antiEntropy.OnGap(source.Endpoint, header.Version);
         }
 
+        // A full datagram has no room for a mark, so an unknown sender may have another table. The view exchange finds that out.
+        var isDoubtful = sender is null && !source.IsStream && outside.Mark is null && context.Guard.Mark is not null
+            && packet.Length + TableMark.MaxSize > context.Options.MaxDatagramSize;
         _seenSyncKinds = 0;
         var reader = new WireReader(body);
         while (reader.Next())
         {
-            if (reader.Type == WireType.Bytes && !IsRepeatedSyncMessage((MessageKind)reader.Field))
+            if (reader.Type == WireType.Bytes && !IsRepeatedSyncMessage((MessageKind)reader.Field) && (!isDoubtful || reader.Field == (int)MessageKind.Ping))
             {
                 Dispatch((MessageKind)reader.Field, reader.Bytes, header, source, sender);
             }
@@ -79,7 +90,23 @@ internal sealed class PacketHandler(
         }
     }
 
-    private void HandleJoinOnly(in PacketHeader header, in PacketSource source, ReadOnlySpan<byte> body)
+    /// <summary>Whether a packet from outside the view, which names a table, is handled like any other. See <see cref="TableGuard"/>.</summary>
+    private bool Admit(TableMark mark, in OutsidePacket packet, in PacketHeader header, in PacketSource source, Member? sender, ReadOnlySpan<byte> body)
+    {
+        if (context.Guard.IsForeign(mark))
+        {
+            Refused++;
+            HandleJoinOnly(header, source, body, hasOtherTable: true);
+            calls.OnForeign(packet.Call, source);
+            return false;
+        }
+
+        // A starting node belongs to the cluster of its seeds, and not to one that remembers its address.
+        calls.OnFamiliar(mark, packet.Call, source, sender);
+        return packet.Call is null && (packet.IsJoin || context.Guard.Mark is not null || context.Self.State != MemberState.Joining);
+    }
+
+    private void HandleJoinOnly(in PacketHeader header, in PacketSource source, ReadOnlySpan<byte> body, bool hasOtherTable = false)
     {
         var reader = new WireReader(body);
         while (source.IsStream && reader.Next())
@@ -87,10 +114,10 @@ internal sealed class PacketHandler(
             switch ((MessageKind)reader.Field)
             {
                 case MessageKind.JoinRequest when reader.Type == WireType.Bytes:
-                    join.OnRequest(reader.Bytes, header, source);
+                    join.OnRequest(reader.Bytes, header, source, hasOtherTable);
                     break;
                 case MessageKind.JoinReply when reader.Type == WireType.Bytes:
-                    OnJoinReply(reader.Bytes, header);
+                    OnJoinReply(reader.Bytes, header, hasOtherTable);
                     break;
             }
         }
@@ -179,6 +206,9 @@ internal sealed class PacketHandler(
                 break;
             case MessageKind.BroadcastCopy:
                 broadcasts.OnCopy(body);
+                break;
+            case MessageKind.TableMark when TableMark.TryRead(body, out var mark):
+                context.Guard.Borrow(mark);
                 break;
             default:
                 break; // a malformed or unexpected message, or a kind from a later version
@@ -271,9 +301,9 @@ internal sealed class PacketHandler(
         context.Packets.Reply(ref writer, source, sender);
     }
 
-    private void OnJoinReply(ReadOnlySpan<byte> body, in PacketHeader header)
+    private void OnJoinReply(ReadOnlySpan<byte> body, in PacketHeader header, bool hasOtherTable = false)
     {
-        if (join.OnReply(body, header) && context.BecomeAlive())
+        if (join.OnReply(body, header, hasOtherTable) && context.BecomeAlive())
         {
             context.BeginNewcomerPeriod();
         }

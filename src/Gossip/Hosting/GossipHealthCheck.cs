@@ -1,6 +1,10 @@
 using System.Globalization;
+using Gossip.Coordination;
+using Gossip.Engine;
 using Gossip.Node;
+using Gossip.Registers;
 using Gossip.Runtime;
+using Gossip.Tables;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.Hosting;
@@ -13,8 +17,9 @@ namespace Gossip.Hosting;
 /// If the node has a table (<see cref="GossipOptions.Table"/>), the check also reports whether calls to the table can succeed, judging by local knowledge only.
 /// The result is unhealthy if the table does not exist yet, or if no majority of its voters is available. If the missing nodes have not started yet, the
 /// result is degraded instead. It is also degraded if a majority is available but some voters are not, because one more failure may stop the table. The same
-/// rules apply to the lock store, once the cluster uses it. The result is also degraded while a share of the store is 80 % full. Use this as a readiness
-/// check, not as a liveness check: a restart fixes none of these states.
+/// rules apply to the lock store, once the cluster uses it. The result is also degraded while a share of the store is 80 % full. It is unhealthy until the
+/// node has opened its stores, and on the side to stop if the cluster has two tables. Use this as a readiness check, not as a liveness check: a restart fixes
+/// none of these states.
 /// </remarks>
 internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
 {
@@ -41,10 +46,21 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
         var table = node.TableOrNull is null ? null : await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
         var result = await CheckAsync(context, runtime, table, cancellationToken).ConfigureAwait(false);
         var status = result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status;
+        if (FindRivalry(node.View) is ({ } rivalry, var role))
+        {
+            var description = $"{rivalry.Describe(role.Name)} {result.Description}";
+            return rivalry.MustStop ? context.Failed(description, data: result.Data) : new HealthCheckResult(status, description, data: result.Data);
+        }
+
         return table?.StoreUsage is { Warning.Length: > 0 } usage
             ? new HealthCheckResult(status, $"{result.Description} {usage.Warning}", result.Exception, result.Data)
             : result;
     }
+
+    private static (TableRivalry? Rivalry, RegisterRole Role) FindRivalry(ClusterView view) =>
+        (Rivalries.FindInside(view, NodeTable.Role) ?? Rivalries.FindOutside(view)) is { } tables
+            ? (tables, NodeTable.Role)
+            : (Rivalries.FindInside(view, NodeCoordination.Role), NodeCoordination.Role);
 
     private async Task<HealthCheckResult> CheckAsync(HealthCheckContext context, NodeRuntime runtime, TableStatus? table, CancellationToken cancellationToken)
     {
@@ -70,6 +86,11 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             {
                 data["lockStoreVoters"] = lockStore.Voters.Length;
                 data["lockStoreVotersServing"] = lockStore.Voters.Length - lockStore.MissingVoters;
+            }
+
+            if ((table.IsPreparing ? table : table.Coordination) is { IsPreparing: true } preparing)
+            {
+                return context.Failed($"This node cannot vote yet. {preparing.Diagnosis}", data: data);
             }
 
             var tableResult = await CheckQuorumAsync("The table", table).ConfigureAwait(false);

@@ -252,6 +252,7 @@ public sealed partial class GossipNode
         var runtime = NodeSetup.CreateRuntime(_options, directory?.Own, plan, Keys, random, _context, StopInBackground);
         runtime.Add(Messages.Service, Topics, Streams.Service);
         _context.Attach(runtime);
+        TablePresence? presence = null;
         if (_options.Table is { } table)
         {
             var bootstrap = NodeSetup.CreateBootstrapPlan(_options, table, plan.Advertised); // throws before the directory is locked
@@ -259,6 +260,11 @@ public sealed partial class GossipNode
             TableOrNull = await NodeTable.OpenAsync(_context, table, settings, bootstrap, random, cancellationToken).ConfigureAwait(false);
             CoordinationOrNull = new NodeCoordination(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()));
             runtime.Add(TableOrNull.Agreement, CoordinationOrNull);
+            if (!_options.Client)
+            {
+                runtime.Add(presence = new TablePresence(runtime, TableOrNull, settings.Timing, Time));
+            }
+
             if (directory is not null)
             {
                 runtime.Add(directory.FinishOpening(_context, TableOrNull));
@@ -266,6 +272,7 @@ public sealed partial class GossipNode
         }
 
         await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
+        await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
         GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);
         OptionWarnings.Log(_options, plan.Advertised, Logger);

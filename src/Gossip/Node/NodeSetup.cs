@@ -59,6 +59,8 @@ internal static class NodeSetup
         metrics)
     {
         BootstrapObstacle = directory?.BootstrapObstacle,
+        HasDatagrams = options is { HasDatagrams: true, WebOnly: false },
+        DamagePolicy = options.GuessesSeeds() ? DamagePolicy.ReplaceIfRegisterIsKnown : DamagePolicy.Replace,
         MissingVotersHint = directory?.MissingVotersHint ?? "",
     };
 

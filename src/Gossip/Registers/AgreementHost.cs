@@ -42,7 +42,10 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         _directory = new PeerDirectory(role.Facts);
         _links = new AgreementLinks(node, setup.Self, setup.Format, role);
         _engine = new AgreementEngine(setup, store.Recovered ?? new Acceptor(setup.Acceptor), outbox);
-        _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider);
+        _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider)
+        {
+            Superseded = store is DirectoryStore durable ? new SupersededCopies(node, role, durable) : null,
+        };
         _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
         Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
@@ -63,6 +66,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public RegisterCalls Calls { get; }
 
     public SuccessionWaiters Succession { get; }
+
+    /// <summary>Called on the pump after each batch of inputs, with the view that the engine has.</summary>
+    public Action<AgreementEngine, ClusterView>? BatchHandled { get; set; }
 
     public RegisterValue? Known => _known;
 
@@ -264,6 +270,11 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
         _publisher.SetNotice(_engine.Notice, _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height ?? -1 : -1);
         _extension?.OnBatch(_engine.Lineage);
+        if (_readView is not null)
+        {
+            BatchHandled?.Invoke(_engine, _readView);
+        }
+
         if (_engine.MayStop)
         {
             _mayStop?.TrySetResult();

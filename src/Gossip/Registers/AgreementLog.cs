@@ -131,7 +131,7 @@ internal static partial class AgreementLog
     public static partial void DirectoryNotFlushed(ILogger logger, string directory);
 
     [LoggerMessage(
-        76, LogLevel.Error, "This node could not open its part of the lock store. It retries when the lock store is used, or when the cluster changes.")]
+        76, LogLevel.Error, "This node could not open its part of the lock store. It keeps trying, and the error names what prevents it.")]
     public static partial void CoordinationNotOpened(ILogger logger, Exception error);
 
     [LoggerMessage(
@@ -181,4 +181,25 @@ internal static partial class AgreementLog
 
     [LoggerMessage(79, LogLevel.Information, "This node has fetched a whole copy of the {Register}: {Text}.")]
     public static partial void Transferred(ILogger logger, string register, string text);
+
+    [LoggerMessage(
+        85,
+        LogLevel.Warning,
+        "The log of the {Register} ended in an incomplete write, as a crash or a power failure leaves it. This node has cut off {Cut}, and goes on. "
+            + "If there was no such event, check the disk.")]
+    public static partial void LogCut(ILogger logger, string register, string cut);
+
+    [LoggerMessage(
+        86,
+        LogLevel.Error,
+        "This node's copy of the {Register} is damaged: the file '{File}' {Problem}. The files were moved to {Folder}. The node does not vote until it has a "
+            + "new copy, which it gets by itself while a majority of the voters runs. Check the disk, and delete that folder when the node is healthy.")]
+    public static partial void StoreDamaged(ILogger logger, string register, string file, string problem, string folder);
+
+    [LoggerMessage(
+        87,
+        LogLevel.Warning,
+        "This node has saved its copy of the replaced {Register} as {File}. If the node was away when the successor was created, that file can hold writes "
+            + "which the successor lacks. `gossip store import` reads a .backup file. Delete the file when you have checked the data.")]
+    public static partial void CopySetAside(ILogger logger, string register, string file);
 }

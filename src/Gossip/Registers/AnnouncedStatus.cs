@@ -30,7 +30,8 @@ internal static class AnnouncedStatus
         var seats = (configuration?.Acceptors ?? []).Select(voter =>
         {
             var peer = peers.GetValueOrDefault(voter.Node);
-            var (state, trouble) = Diagnosis.DiagnosePeer(voter, peer);
+            var isNew = configuration!.Epoch == RegisterOrigin.FirstEpoch && peer?.TableNotice is { OpenCount: <= 1 } table && table.Store == voter.Store;
+            var (state, trouble) = voter.Node == view.Local.Id ? (TableVoterState.Missing, "") : Diagnosis.DiagnosePeer(voter, peer, isNew);
             return (Voter: TableStatusReport.Describe(voter, peer, state), Trouble: trouble);
         }).ToList();
         var status = new TableStatus

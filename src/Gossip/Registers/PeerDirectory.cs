@@ -11,6 +11,11 @@ internal sealed class PeerDirectory(RegisterFacts keys)
 {
     private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
 
+    public static AgreementNotice? ReadNotice(ClusterMember member, string key) =>
+        member.SystemFacts.TryGetValue(key, out MetadataValue value) && value.TryGet(out byte[]? bytes) && bytes is not null
+            ? AgreementNotice.Read(bytes)
+            : null;
+
     /// <summary>Reads the peers. If the register's state is large, a member that could not hold it counts as an observer, whatever it offers.</summary>
     public IReadOnlyList<AgreementPeer> Read(ClusterView view, bool isLarge = false)
     {
@@ -44,16 +49,18 @@ internal sealed class PeerDirectory(RegisterFacts keys)
 
     private AgreementPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, AgreementPeer? previousPeer)
     {
-        var notice = previousMember is not null && ReferenceEquals(previousMember.SystemFacts, member.SystemFacts) ? previousPeer!.Notice : Decode(member);
+        var (notice, tableNotice) = previousMember is not null && ReferenceEquals(previousMember.SystemFacts, member.SystemFacts)
+            ? (previousPeer!.Notice, previousPeer.TableNotice)
+            : Decode(member);
         var presence = member.IsPresent ? PeerPresence.Present : member.State == MemberState.Left ? PeerPresence.Left : PeerPresence.Dead;
         var height = member.SystemFacts.TryGetValue(keys.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue
             ? (long)version
             : 0;
-        return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height);
+        return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height) { TableNotice = tableNotice };
     }
 
-    private AgreementNotice? Decode(ClusterMember member) =>
-        member.SystemFacts.TryGetValue(keys.Notice, out MetadataValue value) && value.TryGet(out byte[]? bytes) && bytes is not null
-            ? AgreementNotice.Read(bytes)
-            : null;
+    private (AgreementNotice? Notice, AgreementNotice? TableNotice) Decode(ClusterMember member) =>
+        ReadNotice(member, keys.Notice) is { } notice ? (notice, null)
+            : keys.TableNotice is { } table && member.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal) ? (null, ReadNotice(member, table))
+            : default;
 }

@@ -19,6 +19,7 @@ namespace Gossip.Registers;
 /// <param name="CreateSupersededException">
 /// Creates the exception for a node that still uses a register that the other members have replaced. Its argument is the message.
 /// </param>
+/// <param name="Export">Writes a copy that a successor replaces.</param>
 internal sealed record RegisterRole(
     string Name,
     string MetricLabel,
@@ -26,7 +27,8 @@ internal sealed record RegisterRole(
     RegisterFacts Facts,
     MessageKind FirstMessageKind,
     Func<string, bool, GossipException> CreateUnavailableException,
-    Func<string, GossipException> CreateSupersededException)
+    Func<string, GossipException> CreateSupersededException,
+    RegisterExport Export)
 {
     /// <summary>Converts a general message kind, such as <see cref="MessageKind.AcceptorRequest"/>, to the kind that this register sends.</summary>
     public MessageKind ToWire(MessageKind kind) => kind - MessageKind.AcceptorRequest + FirstMessageKind;
@@ -39,4 +41,5 @@ internal sealed record RegisterRole(
 /// <param name="Notice">The key of a node's <see cref="AgreementNotice"/>.</param>
 /// <param name="Height">The key of the register's version number (see <see cref="IRegisterState.Height"/>), which the coordinator announces.</param>
 /// <param name="HeightStep">The version number is announced only when it reaches the next multiple of this number.</param>
-internal sealed record RegisterFacts(string Notice, string Height, long HeightStep = 1);
+/// <param name="TableNotice">For the lock store, the key of the table's notice. See <see cref="AgreementPeer.TableNotice"/>.</param>
+internal sealed record RegisterFacts(string Notice, string Height, long HeightStep = 1, string? TableNotice = null);

@@ -19,6 +19,12 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
     /// <inheritdoc cref="AgreementSetup.MissingVotersHint"/>
     public string MissingVotersHint { get; init; } = "";
 
+    /// <summary>Whether other nodes can reach this one without opening a connection, which takes longer.</summary>
+    public bool HasDatagrams { get; init; }
+
+    /// <summary>What to do with a damaged store.</summary>
+    public DamagePolicy DamagePolicy { get; init; }
+
     /// <summary>Opens or creates the acceptor store, in which this node keeps its votes and its copy of a register.</summary>
     /// <param name="node">The node.</param>
     /// <param name="role">The register.</param>
@@ -36,10 +42,19 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
         }
 
         var store = await SharingViolation.RetryAsync(
-            () => DirectoryStore.Open(path, node.Self.Id, newStoreId, new ValueFormat(format), label: Label, openToken: openingId),
+            () => DirectoryStore.Open(path, node.Self.Id, newStoreId, new ValueFormat(format), label: Label, openToken: openingId, policy: DamagePolicy),
             node.TimeProvider,
             cancellationToken).ConfigureAwait(false);
         AgreementLog.StoreOpened(node.Logger, role.Name, path);
+        if (store.Damage is { } damage)
+        {
+            AgreementLog.StoreDamaged(node.Logger, role.Name, damage.File, damage.Problem, damage.Folder);
+        }
+        else if (store.Cut is { } cut)
+        {
+            AgreementLog.LogCut(node.Logger, role.Name, cut);
+        }
+
         if (!store.IsSafeFromPowerLoss && path == DataDirectory) // warn only once: other stores are inside this directory
         {
             AgreementLog.DirectoryNotFlushed(node.Logger, path);
@@ -64,9 +79,14 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
         IsClient = !node.SpreadsFacts,
         Zone = Zone,
         OpenCount = store is DirectoryStore durable ? durable.OpenCount : 0,
+        ReplacesDamagedStore = store is DirectoryStore { ReplacesDamaged: true },
         RandomSeed = randomSeed,
 
         // Wait long enough for the members to contact this node if it has just restarted.
-        BootstrapTiming = new BootstrapTiming { VolatileStartDelay = Timing.ReconnectMin * 2 },
+        BootstrapTiming = new BootstrapTiming
+        {
+            VolatileStartDelay = Timing.ReconnectMin * 2,
+            StartDelay = HasDatagrams ? Timing.CallInterval * 3 : Timing.ReconnectMin,
+        },
     };
 }

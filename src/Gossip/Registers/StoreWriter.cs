@@ -50,6 +50,9 @@ internal sealed class StoreWriter : IAsyncDisposable
         (_store, _onConditionChanged, _scheduler) = (store, onConditionChanged, Scheduler.For(time));
     }
 
+    /// <summary>Saves the copies that a write would drop. Null for a store in memory.</summary>
+    public SupersededCopies? Superseded { get; init; }
+
     /// <summary>Whether so many replies wait for the disk that the acceptor should get no further requests.</summary>
     public bool IsFull => Volatile.Read(ref _waiting) >= MaxWaiting || Volatile.Read(ref _waitingBytes) >= MaxWaitingBytes;
 
@@ -148,7 +151,11 @@ internal sealed class StoreWriter : IAsyncDisposable
         if (records.Count > 0 && !_areRepliesStopped)
         {
             var checkpoint = batch.FindLast(write => write.Record is not null).Checkpoint!;
-            await RetryAsync(() => _store.AppendAsync(records, () => checkpoint, CancellationToken.None)).ConfigureAwait(false);
+            await RetryAsync(async () =>
+            {
+                await (Superseded?.SaveBeforeAsync(checkpoint) ?? ValueTask.CompletedTask).ConfigureAwait(false);
+                await _store.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
+            }).ConfigureAwait(false);
         }
 
         foreach (var write in batch)

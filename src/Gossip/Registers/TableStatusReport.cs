@@ -20,6 +20,7 @@ internal static class TableStatusReport
             KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
             Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : engine.DescribeStandbyTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
+            IsPreparing = engine.AwaitsCopy,
         };
     }
 

@@ -38,6 +38,11 @@ internal interface INodeService
     {
     }
 
+    /// <summary>Handles a node that has a table, and has reached this node before it has one.</summary>
+    void OnCalled(NodeEndpoint from)
+    {
+    }
+
     void OnLinkEvent(LinkEvent linkEvent)
     {
     }

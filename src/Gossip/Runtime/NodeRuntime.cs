@@ -137,6 +137,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     public async Task<IReadOnlyList<JoinResult>> JoinAsync(string[] addresses, CancellationToken cancellationToken)
     {
         Seeds.Add(addresses, guessed: false);
+        await Pump.CallAsync(static (engine, now) => engine.AllowMerge(now), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var results = await Joiner.JoinAsync(addresses, cancellationToken).ConfigureAwait(false);
         try
         {
@@ -260,6 +261,13 @@ internal sealed class NodeRuntime : IAsyncDisposable
             case EngineEventKind.ClientSeen or EngineEventKind.ClientPolled:
                 var polls = engineEvent.Kind == EngineEventKind.ClientPolled;
                 _clients.OnSeen(engineEvent.Subject, Pump.Links.FindAddress(engineEvent.Subject.Id), polls, engineEvent.Features);
+                break;
+            case EngineEventKind.Called:
+                foreach (var service in Services)
+                {
+                    service.OnCalled(engineEvent.Endpoint);
+                }
+
                 break;
             case EngineEventKind.Introduced:
                 _introduced.TrySetResult();

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json.Nodes;
 using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Registers;
@@ -12,6 +14,9 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
     /// <summary>Whether the node's store had records from an earlier run.</summary>
     public bool IsRestored { get; private init; }
 
+    /// <summary>The table that those records name, or none.</summary>
+    public Lineage StoredLineage { get; private init; }
+
     public static RegisterRole Role { get; } = new(
         "table",
         "table",
@@ -19,7 +24,8 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
         new RegisterFacts("agreement", TableFacts.Version),
         MessageKind.AcceptorRequest,
         static (message, mayHaveHappened) => new TableUnavailableException(message, mayHaveHappened),
-        static message => new TableSupersededException(message));
+        static message => new TableSupersededException(message),
+        new RegisterExport(".json", static (state, path, _) => ExportAsync((TableState)state, path)));
 
     /// <summary>Opens the node's store of the table. <paramref name="random"/> gives the id of a new store, and the seed of the engine.</summary>
     public static async Task<NodeTable> OpenAsync(
@@ -27,9 +33,17 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
     {
         var id = random.NextGuid();
         var store = await settings.OpenStoreAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
-        var isRestored = store.Recovered is not null;
+        var stored = store.Recovered?.CreateCheckpoint();
         var setup = settings.CreateSetup(node, store, TableFormat.Instance, bootstrap, random.NextUInt64());
         var agreement = new AgreementHost(node, Role, setup, store, settings.Metrics);
-        return new NodeTable(agreement, new TableClient(agreement, node, options)) { IsRestored = isRestored };
+        return new NodeTable(agreement, new TableClient(agreement, node, options)) { IsRestored = stored is not null, StoredLineage = stored?.Lineage ?? default };
+    }
+
+    /// <summary>Writes the rows as one JSON object, with their values in Base64.</summary>
+    private static Task ExportAsync(TableState table, string path)
+    {
+        var rows = new JsonObject(table.Rows.Select(static row => KeyValuePair.Create(row.Key, (JsonNode?)Convert.ToBase64String(row.Value.Value.Span))));
+        StoreDirectory.CreateMarkerFile(Path.GetDirectoryName(path)!, Path.GetFileName(path), Encoding.UTF8.GetBytes(rows.ToString()));
+        return Task.CompletedTask;
     }
 }

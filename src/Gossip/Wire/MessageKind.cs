@@ -34,6 +34,10 @@ internal enum MessageKind
     BroadcastWant = 15,
     BroadcastCopy = 16,
 
+    // One table for each cluster.
+    TableMark = 17,
+    TableCall = 18,
+
     // User messages.
     Envelope = 32,
     Receipt = 33,

@@ -50,6 +50,9 @@ internal sealed class Acceptor(AcceptorId self)
     /// <summary>The register and epoch that the acceptor is in, whether or not it votes there.</summary>
     public RegisterId Register => Value?.GetRegisterId(_bootstrapList) ?? default;
 
+    /// <summary>Whether the store names a register that exists or has existed.</summary>
+    public bool KnowsRegister => !CreateCheckpoint().Lineage.IsNone;
+
     /// <summary>
     /// The identity of the acceptor in its epoch. During the bootstrap, the acceptor is identified by its slot in the list of bootstrap nodes, not by its
     /// store.

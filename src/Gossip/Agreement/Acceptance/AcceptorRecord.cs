@@ -52,4 +52,10 @@ internal sealed record CheckpointRecord(
 {
     /// <summary>The state of a new acceptor.</summary>
     public static CheckpointRecord Empty { get; } = new(default, default, default, default, null);
+
+    /// <summary>The last value of a register that the acceptor was in, or null. A vote in a bootstrap is no such value.</summary>
+    public RegisterValue? Copy => Value is { Configuration.Epoch: > 0 } ? Value : PreviousValue;
+
+    /// <summary>The latest register that the store knows, or none.</summary>
+    public Lineage Lineage => FollowedRegister?.Lineage ?? Copy?.Lineage ?? default;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -28,6 +29,7 @@ internal sealed class Bootstrap
     private long _readySince = long.MaxValue;
     private long _observerReportedSince = long.MaxValue;
     private long _startedAt = long.MinValue;
+    private (NodeEndpoint From, long Until) _call = (default, long.MinValue);
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="timing">The timing of the bootstrap.</param>
@@ -88,6 +90,14 @@ internal sealed class Bootstrap
     /// </summary>
     public int RequiredCount => _setup.Bootstrap.IsInferred ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
 
+    /// <summary>The time until which a node that has just started waits for a call from running members.</summary>
+    public long ListensUntil => _startedAt + (_setup.Bootstrap.Kind switch
+    {
+        BootstrapKind.Developer => TimeSpan.Zero, // it has looked for them itself, at the default ports
+        BootstrapKind.Listed or BootstrapKind.Expected when !_setup.IsDurable => _timing.VolatileStartDelay,
+        _ => _timing.StartDelay,
+    }).Ticks;
+
     private IEnumerable<string> OtherEntries => List!.Entries.Where((_, index) => index != _ownSlot);
 
     /// <summary>Gets the configured list of bootstrap nodes.</summary>
@@ -146,6 +156,9 @@ internal sealed class Bootstrap
         return BootstrapStep.Create;
     }
 
+    /// <summary>Handles a call from a node that has a register, and that this node has not joined yet.</summary>
+    public void OnCalled(long now, in NodeEndpoint from) => _call = (from, now + _timing.MissingNodesTimeout.Ticks);
+
     /// <summary>Records why the store of this node cannot take its slot in the list.</summary>
     public void Refuse(string reason) =>
         WaitReason = $"this node's store cannot take part, because {reason}: continue without this node, or remove its data directory. {DataLoss.OfDirectory}";
@@ -167,9 +180,18 @@ internal sealed class Bootstrap
             return $"the observer {observed} remembers a table; this node waits a little longer in case that table still exists";
         }
 
-        return (_parent.IsNone ? _setup.BootstrapObstacle : null) ?? CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers))
-            ?? CheckSeeds(now, peers) ?? FindRival(peers) ?? FindMissingNodes(now, peers) ?? CheckVolatileStartDelay(now);
+        return (_parent.IsNone ? FindEarlierRegister(now, observed) : null) ?? CheckNotices(now, peers) ?? (_isListAgreed ? null : FindDisagreement(peers))
+            ?? CheckSeeds(now, peers) ?? FindRival(peers) ?? FindMissingNodes(now, peers) ?? CheckStartDelay(now);
     }
+
+    /// <summary>Describes a sign that a register exists although no member reports it, or returns null.</summary>
+    private string? FindEarlierRegister(long now, AgreementPeer? observer) =>
+        _setup.ReplacesDamagedStore
+            ? $"this node's copy was damaged (see its log), so no new {_setup.Name} is created: start a node that has the data, "
+                + $"or move this node's data directory away to begin anew. {DataLoss.OfDirectory}"
+            : observer is null && now < _call.Until
+                ? $"the node at {_call.From} has a table, so no new one is created: this node must be able to join that node"
+                : _setup.BootstrapObstacle;
 
     /// <summary>Gets the reason why the inferred list cannot create a register yet.</summary>
     private string FindDisagreement(IReadOnlyCollection<AgreementPeer> peers)
@@ -193,17 +215,13 @@ internal sealed class Bootstrap
     }
 
     /// <summary>
-    /// Gets the reason to wait for members that remember a register, or null. Bootstrap nodes without data directories may all have restarted, and forgotten
-    /// that they created one.
+    /// Gets the reason to wait for members that remember a register, or null. Bootstrap nodes may all have restarted without their data, and forgotten that
+    /// they created one.
     /// </summary>
-    private string? CheckVolatileStartDelay(long now) =>
-        _setup.IsDurable || !_parent.IsNone || _setup.Bootstrap.Kind is not (BootstrapKind.Listed or BootstrapKind.Expected)
-            || now - _startedAt >= _timing.VolatileStartDelay.Ticks
-            ? null
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"this node has no data directory, "
-                + $"so it first waits {_timing.VolatileStartDelay.TotalSeconds:0.#} s in case other members know a table from before its restart");
+    private string? CheckStartDelay(long now) => !_parent.IsNone || now >= ListensUntil ? null : string.Create(
+        CultureInfo.InvariantCulture,
+        $"this node has {(_setup.IsDurable ? "an empty" : "no")} data directory, so it first waits "
+        + $"{TimeSpan.FromTicks(ListensUntil - _startedAt).TotalSeconds:0.#} s in case other members know a table from before its restart");
 
     /// <summary>
     /// Gets the reason to wait for the seeds before this node creates the register alone, or null. A node without a data directory cannot tell its first start

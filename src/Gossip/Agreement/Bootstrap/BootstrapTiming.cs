@@ -15,10 +15,12 @@ internal sealed record BootstrapTiming
 
     /// <summary>
     /// How long a bootstrap node without a data directory waits after it starts, even if all bootstrap nodes are present. During this time, members that
-    /// remember the node contact it and report the existing register. The value matches the delay after which members try to contact a node that has just
-    /// died.
+    /// have a register call it. The value also covers members of older library versions, which contact only a node that has just died.
     /// </summary>
     public TimeSpan VolatileStartDelay { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The same wait for a node that has an empty data directory, or that creates the register alone. It covers a few calls.</summary>
+    public TimeSpan StartDelay { get; init; }
 
     /// <summary>How long the bootstrap is delayed when only observers (nodes that never vote) report a register. That register may be gone.</summary>
     public TimeSpan ObserverDelay { get; init; } = TimeSpan.FromSeconds(5);

@@ -25,6 +25,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     private readonly StoreDirectory _directory;
     private readonly RecordFormat _format;
     private readonly CheckpointWriter _checkpoints;
+    private readonly FlushMark _mark;
     private readonly long _minLogBytes;
     private LogFile _log;
     private FileList? _files; // null in a directory of version 1
@@ -35,7 +36,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     private DirectoryStore(StoreDirectory directory, RecordFormat format, StoreContents contents, long minLogBytes)
     {
         (_directory, _format, _minLogBytes) = (directory, format, minLogBytes);
-        _checkpoints = new CheckpointWriter(directory, format);
+        (_checkpoints, _mark) = (new CheckpointWriter(directory, format), new FlushMark(directory));
         Id = directory.Identity.Store;
         (Recovered, _files, _checkpointBytes, var log, var sequence) = contents;
         _durable = Recovered?.CreateCheckpoint() ?? CheckpointRecord.Empty;
@@ -44,6 +45,17 @@ internal sealed class DirectoryStore : IAcceptorStore
     }
 
     public Guid Id { get; }
+
+    public required string Path { get; init; }
+
+    /// <inheritdoc cref="StoreRecovery.Cut"/>
+    public string? Cut { get; private init; }
+
+    /// <inheritdoc cref="StoreRecovery.Damage"/>
+    public StoreDamage? Damage { get; private init; }
+
+    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStore"/>
+    public bool ReplacesDamaged => _directory.Identity.ReplacesDamaged;
 
     public bool IsDurable => true;
 
@@ -80,6 +92,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// </param>
     /// <param name="frameBytes">See <see cref="RecordFormat.FrameBytes"/>.</param>
     /// <param name="beforeStep">See <see cref="StoreDirectory.BeforeStep"/>.</param>
+    /// <param name="policy">What to do with a damaged store. One that replaces it has <paramref name="openToken"/> as its identity.</param>
     /// <exception cref="TableStoreException">The directory cannot be used. The message names the cause and what to do.</exception>
     public static DirectoryStore Open(
         string path,
@@ -90,23 +103,25 @@ internal sealed class DirectoryStore : IAcceptorStore
         StoreLabel? label = null,
         Guid? openToken = null,
         int frameBytes = RecordFormat.UsualFrameBytes,
-        Action<DiskStep>? beforeStep = null)
+        Action<DiskStep>? beforeStep = null,
+        DamagePolicy policy = DamagePolicy.Refuse)
     {
-        var directory = StoreDirectory.Open(path, node, newId, openToken ?? newId, label);
+        var directory = StoreDirectory.Open(path, node, newId, openToken ?? newId, label, policy);
+        DirectoryStore? store = null;
         try
         {
             directory.BeforeStep = beforeStep;
             var format = new RecordFormat(values, frameBytes);
-            return new DirectoryStore(directory, format, new StoreRecovery(directory, format, minLogBytes).Run(), minLogBytes);
+            var recovery = new StoreRecovery(directory, format, minLogBytes);
+            var contents = recovery.Run(policy, openToken ?? newId);
+            store = new DirectoryStore(directory, format, contents, minLogBytes) { Path = path, Cut = recovery.Cut, Damage = recovery.Damage };
+            store.FinishOpening();
+            return store;
         }
         catch (Exception e)
         {
+            store?.CloseFiles();
             directory.Dispose();
-            if (e is InvalidDataException)
-            {
-                throw directory.Damaged("log-*", "has a record that is inconsistent with the earlier records");
-            }
-
             if (e is not (IOException or UnauthorizedAccessException))
             {
                 throw;
@@ -142,6 +157,7 @@ internal sealed class DirectoryStore : IAcceptorStore
 
             (_durable, _mustReplaceLog) = (state, false);
             _directory.CheckOwner(); // fails if another process has taken over the directory, because that process may have missed these records
+            _mark.Write(_log.Sequence);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -202,7 +218,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     public async ValueTask DisposeAsync()
     {
         await _checkpoints.CancelAsync().ConfigureAwait(false);
-        _log.Dispose();
+        CloseFiles();
         _directory.Dispose();
     }
 
@@ -220,6 +236,27 @@ internal sealed class DirectoryStore : IAcceptorStore
                 }
             },
             encoded.Sum(item => item.Length + Overhead));
+    }
+
+    private void FinishOpening()
+    {
+        if (Damage is not null)
+        {
+            ReplaceLog(_durable);
+        }
+
+        if (Damage is { IsOnlyLastWrite: true })
+        {
+            _directory.GiveUpDamaged();
+        }
+
+        _mark.Write(_log.Sequence);
+    }
+
+    private void CloseFiles()
+    {
+        _log.Dispose();
+        _mark.Dispose();
     }
 
     /// <summary>Appends records to the log. Returns false if they do not fit a directory of version 1, so that a checkpoint must take their place.</summary>

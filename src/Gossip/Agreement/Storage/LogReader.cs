@@ -8,6 +8,9 @@ namespace Gossip.Agreement;
 /// <param name="current">Gets the state that those records lead to.</param>
 internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> apply, Func<CheckpointRecord> current)
 {
+    /// <summary>The smallest unit that a disk writes at once.</summary>
+    private const int SectorBytes = 512;
+
     private byte[] _frame = new byte[LogFrame.HeaderSize];
     private LargeRecord? _large;
 
@@ -22,8 +25,7 @@ internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> appl
         {
             if (!LogFrame.TryRead(ReadFrame(log, length - position), out var found, out var payload) || found != sequence)
             {
-                var isTorn = !ContainsLaterFrame(log, position + 1, length, sequence);
-                return isTorn ? end : end with { Damage = $"is damaged at byte {position}, but has valid records after it" };
+                return ExamineRest(log, position, length, sequence, end);
             }
 
             if (!TryReadRecords(payload))
@@ -33,21 +35,33 @@ internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> appl
 
             position += LogFrame.HeaderSize + payload.Length;
             sequence++;
-            end = _large is null ? new LogEnd(position, sequence, end.Bytes, end.Sequence) : end;
+            end = _large is null ? new LogEnd(position, sequence, end.Bytes, end.Sequence) : end with { CutBytes = position - end.Bytes };
         }
 
         return end;
     }
 
+    /// <summary>Describes the bytes from a frame that cannot be read to the end of the log.</summary>
+    private static LogEnd ExamineRest(Stream log, long position, long length, long sequence, LogEnd end)
+    {
+        Span<byte> rest = new byte[Math.Min(length - position, Array.MaxLength)];
+        log.Position = position;
+        log.ReadExactly(rest);
+        var used = rest.LastIndexOfAnyExcept((byte)0) + 1;
+
+        // The right sequence number vouches for the frame's length only if one sector has both.
+        var hasLength = used >= LogFrame.HeaderSize && LogFrame.PeekSequence(rest) == sequence && sequence > 0
+            && (position % SectorBytes) + LogFrame.HeaderSize <= SectorBytes;
+        return ContainsLaterFrame(rest[1..], sequence)
+            ? end with { Damage = $"is damaged at byte {position}, but has valid records after it" }
+            : end with { CutBytes = end.CutBytes + used, ExceedsOneFrame = hasLength && used > LogFrame.PeekSize(rest) };
+    }
+
     /// <summary>
     /// Whether a valid later frame follows a damaged one. If so, the damaged frame was once durable, so a crash cannot have caused the damage.
     /// </summary>
-    private static bool ContainsLaterFrame(Stream log, long start, long end, long after)
+    private static bool ContainsLaterFrame(ReadOnlySpan<byte> rest, long after)
     {
-        Span<byte> rest = new byte[Math.Min(end - start, Array.MaxLength)];
-        log.Position = start;
-        log.ReadExactly(rest);
-
         // A large value has many offsets at which the bytes look like a frame's length, and computing a checksum at each would take minutes. Hardly any of
         // these offsets also has a plausible sequence number, so check the sequence number first.
         var last = after + (rest.Length / LogFrame.HeaderSize) + 1;
@@ -129,4 +143,11 @@ internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> appl
 /// <param name="LastStart">The position of the last complete write, which is the only one that may not have been flushed.</param>
 /// <param name="LastSequence">The sequence number of its first frame.</param>
 /// <param name="Damage">A description of damage that no crash can cause, or null.</param>
-internal readonly record struct LogEnd(long Bytes, long Sequence, long LastStart, long LastSequence, string? Damage = null);
+internal readonly record struct LogEnd(long Bytes, long Sequence, long LastStart, long LastSequence, string? Damage = null)
+{
+    /// <summary>The number of bytes after the intact part, without the zeros at the end.</summary>
+    public long CutBytes { get; init; }
+
+    /// <summary>Whether bytes follow the end of the frame that cannot be read. A torn write leaves none there.</summary>
+    public bool ExceedsOneFrame { get; init; }
+}

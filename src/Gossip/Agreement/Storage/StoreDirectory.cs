@@ -23,6 +23,9 @@ internal sealed class StoreDirectory : IDisposable
 
     public StoreIdentity Identity { get; private set; }
 
+    /// <summary>Why the identity file could not be read, if a new identity stands in for it.</summary>
+    public TableStoreException? IdentityError { get; private init; }
+
     /// <summary>Whether the file system can flush both files and directories.</summary>
     public bool CanFlush { get; private set; } = true;
 
@@ -39,7 +42,8 @@ internal sealed class StoreDirectory : IDisposable
     /// <param name="newId">The identity for a new store.</param>
     /// <param name="openToken">A random value that identifies this opening of the store. See <see cref="StoreIdentity.OpenToken"/>.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
-    public static StoreDirectory Open(string path, NodeId node, Guid newId, Guid openToken, StoreLabel? label = null)
+    /// <param name="policy">What to do if the identity file is damaged.</param>
+    public static StoreDirectory Open(string path, NodeId node, Guid newId, Guid openToken, StoreLabel? label = null, DamagePolicy policy = default)
     {
         path = Path.GetFullPath(path);
         FileStream? lockFile = null;
@@ -47,10 +51,19 @@ internal sealed class StoreDirectory : IDisposable
         {
             Create(path);
             lockFile = DirectoryLock.Acquire(path);
-            var identity = ReadOrCreateIdentity(path, node, newId);
-            var opened = new StoreDirectory(path, lockFile, identity);
+            StoreDirectory opened;
+            try
+            {
+                opened = new StoreDirectory(path, lockFile, ReadOrCreateIdentity(path, node, newId));
+            }
+            catch (TableStoreException e) when (e.Damage is not null && policy == DamagePolicy.Replace)
+            {
+                var standIn = new StoreIdentity(StoreIdentity.LargeVersion, openToken, node, OpenCount: 1) { ReplacesDamaged = true };
+                opened = new StoreDirectory(path, lockFile, standIn) { IdentityError = e };
+            }
 
             // Claim the directory before reading its records, so that any other process that still has it open fails its next write.
+            var identity = opened.Identity;
             opened.WriteIdentity(identity with { OpenToken = openToken, Label = label?.MergeWith(identity.Label) ?? identity.Label });
             return opened;
         }
@@ -109,7 +122,30 @@ internal sealed class StoreDirectory : IDisposable
 
     public TableStoreException Unwritable(Exception inner) => Unwritable(_path, inner);
 
-    public TableStoreException Damaged(string file, string problem) => Damaged(_path, file, problem);
+    public TableStoreException Damaged(string file, string problem, bool isOnlyLastWrite = false) => Damaged(_path, file, problem, isOnlyLastWrite);
+
+    /// <summary>Moves the files of a damaged store into a new folder, and returns its path. The directory gets the identity of a new store.</summary>
+    /// <remarks>The identity changes first, so that whatever a crash leaves cannot vote as the damaged store.</remarks>
+    public string SetAside(Guid newId)
+    {
+        var folder = Path.Combine(_path, $"damaged-{Identity.Store:N}");
+        Create(folder);
+        Replace(folder, IdentityName, Read(IdentityName), BeforeStep);
+        WriteIdentity(Identity with { Version = StoreIdentity.SmallVersion, Store = newId, ReplacesDamaged = true });
+        foreach (var pattern in (string[])[CheckpointName + "*", LogPrefix + "*", FlushMark.FileName])
+        {
+            foreach (var file in Directory.GetFiles(_path, pattern))
+            {
+                File.Move(file, Path.Combine(folder, Path.GetFileName(file)), overwrite: true);
+            }
+        }
+
+        DiskFlush.FlushDirectory(folder);
+        return folder;
+    }
+
+    /// <summary>Lets the store that was set aside count as lost. See <see cref="AgreementSetup.ReplacesDamagedStore"/>.</summary>
+    public void GiveUpDamaged() => WriteIdentity(Identity with { ReplacesDamaged = false });
 
     /// <summary>Increments the number of times that the store has been opened. Call it after the contents have been recovered or created.</summary>
     public void IncrementOpenCount() => WriteIdentity(Identity with { OpenCount = Identity.OpenCount + 1 });
@@ -147,7 +183,10 @@ internal sealed class StoreDirectory : IDisposable
         }
     }
 
-    public byte[]? ReadCheckpoint() => ReadIfExists(Path.Combine(_path, CheckpointName));
+    /// <summary>Reads a file, or returns null when there is none.</summary>
+    public byte[]? Read(string name) => ReadIfExists(Path.Combine(_path, name));
+
+    public byte[]? ReadCheckpoint() => Read(CheckpointName);
 
     /// <summary>Writes a checkpoint record, or a <see cref="FileList"/>, that replaces all earlier records. It names the log of the later ones.</summary>
     public void WriteCheckpoint(long log, long sequence, ReadOnlySpan<byte> record) =>
@@ -169,6 +208,8 @@ internal sealed class StoreDirectory : IDisposable
     }
 
     public SafeFileHandle OpenLog(long number) => File.OpenHandle(Path.Combine(_path, LogFile(number)), FileMode.Open, FileAccess.ReadWrite, FileShare.Read);
+
+    public SafeFileHandle OpenOrCreate(string name) => File.OpenHandle(Path.Combine(_path, name), FileMode.OpenOrCreate, FileAccess.Write, FileShare.Read);
 
     /// <summary>Creates a file that no checkpoint names yet. A leftover is deleted first, so that neither its name nor its bytes are used again.</summary>
     public SafeFileHandle CreateFile(string name)
@@ -290,11 +331,14 @@ internal sealed class StoreDirectory : IDisposable
         + $"{DataLoss.OfDirectory}.",
         inner);
 
-    private static TableStoreException Damaged(string path, string file, string problem) => new(
+    private static TableStoreException Damaged(string path, string file, string problem, bool isOnlyLastWrite = false) => new(
         TableStoreFailure.Damaged,
         $"In the data directory '{path}', the file '{file}' {problem}. A crash cannot cause such damage, so it is not repaired: "
         + "voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. "
-        + $"The node then gets the data from the other members. {DataLoss.OfDirectory}.");
+        + $"The node then gets the data from the other members. {DataLoss.OfDirectory}.")
+    {
+        Damage = new StoreDamage(file, problem) { IsOnlyLastWrite = isOnlyLastWrite },
+    };
 
     private void WriteIdentity(StoreIdentity identity)
     {

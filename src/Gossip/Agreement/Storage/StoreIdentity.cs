@@ -30,5 +30,9 @@ internal sealed partial record StoreIdentity(
     /// <summary>The layout of a directory that has held a large value. See <see cref="FileList"/>.</summary>
     public const int LargeVersion = 2;
 
+    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStore"/>
+    [Field(10)]
+    public bool ReplacesDamaged { get; init; }
+
     public byte[] Encode() => WireEncoding.Encode(this, Write);
 }

@@ -2,7 +2,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// Reads an acceptor's store when the node starts, and repairs what a crash can leave behind. It removes an incomplete write at the end of the log, and unused
-/// files. Any other inconsistency counts as damage. A damaged store is refused, because an acceptor that has forgotten a promise could help to undo a decision.
+/// files. Any other inconsistency counts as damage. A damaged store must not vote: an acceptor that has forgotten a promise could help to undo a decision.
 /// </summary>
 /// <remarks>
 /// What can be read may not be on the disk. A failed flush leaves bytes and names in the page cache, marked as written (Rebello et al. 2020), and they would
@@ -13,8 +13,32 @@ namespace Gossip.Agreement;
 /// <param name="shortLogBytes">The size up to which a log is copied whole, so that many starts do not leave many files.</param>
 internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat format, long shortLogBytes)
 {
-    /// <exception cref="InvalidDataException">A record does not follow from the previous ones.</exception>
-    public StoreContents Run()
+    /// <summary>Describes the incomplete write that was cut off, or is null.</summary>
+    public string? Cut { get; private set; }
+
+    /// <summary>The damage for which the store was replaced, or null.</summary>
+    public StoreDamage? Damage { get; private set; }
+
+    /// <param name="policy">What to do with a damaged store.</param>
+    /// <param name="newId">The identity of a store that replaces it.</param>
+    /// <returns>The contents. After <see cref="Damage"/>, the files are empty, and the caller must write the acceptor's state.</returns>
+    public StoreContents Run(DamagePolicy policy, Guid newId)
+    {
+        var acceptor = new Acceptor(new AcceptorId(directory.Identity.Node, directory.Identity.Store));
+        try
+        {
+            var contents = Read(acceptor);
+            return directory.IdentityError is { } error ? throw error : contents;
+        }
+        catch (TableStoreException e) when (e.Damage is { } damage
+            && (policy == DamagePolicy.Replace || (policy != DamagePolicy.Refuse && acceptor.KnowsRegister)))
+        {
+            Damage = damage with { Folder = directory.SetAside(newId), IsOnlyLastWrite = damage.IsOnlyLastWrite && acceptor.KnowsRegister };
+            return Create() with { Acceptor = Acceptor.Restore(acceptor.Self with { Store = newId }, [StoreDamage.Salvage(acceptor)]) };
+        }
+    }
+
+    private StoreContents Read(Acceptor acceptor)
     {
         var checkpoint = directory.ReadCheckpoint();
         if (checkpoint is null)
@@ -23,7 +47,6 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
             return directory.Identity.OpenCount == 0 ? Create() : throw directory.Damaged("checkpoint", "is missing");
         }
 
-        var acceptor = new Acceptor(new AcceptorId(directory.Identity.Node, directory.Identity.Store));
         if (LogFrame.TryRead(checkpoint, out var number, out var inner) && LogFrame.TryRead(inner, out var sequence, out var payload))
         {
             var log = new StoredFile(number, sequence, 0);
@@ -32,7 +55,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
                 return RecoverLarge(acceptor, files, log);
             }
 
-            if (format.TryRead(payload, out var record))
+            if (format.TryRead(payload, out var record) && record is CheckpointRecord)
             {
                 acceptor.Apply(record);
                 return RecoverSmall(acceptor, payload, log);
@@ -57,7 +80,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
         byte[] intact;
         using (var file = Open(StoreDirectory.LogFile(log.Number)))
         {
-            end = Replay(acceptor, file, file.Length, log.Sequence);
+            end = ReplayCurrent(acceptor, file, log.Sequence);
             (intact, file.Position) = (new byte[end.Bytes], 0);
             file.ReadExactly(intact);
         }
@@ -82,7 +105,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
         LogEnd end;
         using (var file = Open(StoreDirectory.LogFile(Follow(log, sequence).Number)))
         {
-            end = Replay(acceptor, file, file.Length, log.Sequence);
+            end = ReplayCurrent(acceptor, file, log.Sequence);
             var isShort = end.LastStart < shortLogBytes;
             files = isShort ? files : files.With(log with { Bytes = end.LastStart });
             file.Position = isShort ? 0 : end.LastStart;
@@ -108,10 +131,30 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
         return end.Bytes == listed.Bytes ? end.Sequence : throw directory.Damaged(name, $"is damaged or cut off after byte {end.Bytes}");
     }
 
+    /// <summary>Replays the last log. It may end in a torn write, but must have every frame that was flushed.</summary>
+    private LogEnd ReplayCurrent(Acceptor acceptor, FileStream file, long sequence)
+    {
+        var (end, flushed, name) = (Replay(acceptor, file, file.Length, sequence), FlushMark.Read(directory), Path.GetFileName(file.Name));
+        if (flushed > end.Sequence || (end.ExceedsOneFrame && flushed != end.Sequence))
+        {
+            throw directory.Damaged(name, $"has lost acknowledged writes after byte {end.Bytes}", isOnlyLastWrite: flushed == end.Sequence + 1);
+        }
+
+        Cut = end.CutBytes > 0 ? $"{end.CutBytes} bytes after byte {end.Bytes} of {file.Name}" : null;
+        return end;
+    }
+
     private LogEnd Replay(Acceptor acceptor, FileStream file, long length, long sequence)
     {
-        var end = new LogReader(format, acceptor.Apply, acceptor.CreateCheckpoint).Read(file, length, sequence);
-        return end.Damage is null ? end : throw directory.Damaged(Path.GetFileName(file.Name), end.Damage);
+        try
+        {
+            var end = new LogReader(format, acceptor.Apply, acceptor.CreateCheckpoint).Read(file, length, sequence);
+            return end.Damage is null ? end : throw directory.Damaged(Path.GetFileName(file.Name), end.Damage);
+        }
+        catch (InvalidDataException)
+        {
+            throw directory.Damaged(Path.GetFileName(file.Name), "has a record that is inconsistent with the earlier records");
+        }
     }
 
     private FileStream Open(string name) => directory.OpenRead(name) ?? throw directory.Damaged(name, "is missing");

@@ -1,3 +1,5 @@
+using Gossip.Agreement;
+
 namespace Gossip;
 
 /// <summary>
@@ -12,6 +14,9 @@ public sealed class TableStoreException : GossipException
 
     /// <summary>Gets the reason for the failure. The exception's message explains it and names the remedy.</summary>
     public TableStoreFailure Failure => (TableStoreFailure)(Data[nameof(Failure)] as int? ?? 0); // Orleans passes Data to a grain's caller, but no fields
+
+    /// <summary>The details of <see cref="TableStoreFailure.Damaged"/>.</summary>
+    internal StoreDamage? Damage { get; init; }
 }
 
 /// <summary>The reasons why the data directory of a table cannot be used.</summary>

@@ -27,8 +27,12 @@ internal sealed class LocalCopy(AgreementContext context)
         context.Outbox.Replies.Add(new GatedReply(from, DescribeCopy(now, request.Register.Id, request.WantsValue) with { Tag = request.Tag }, null, null));
 
     /// <summary>Starts a search for the latest copy of the node's register, with this node's copy as the first answer.</summary>
-    public RegisterCopySearch BeginSearch(long now) =>
-        new(context.Lineage.Incarnation, ++_lastSearchTag, context.Setup.SuccessionTiming, DescribeCopy(now, context.Lineage.Incarnation, withValue: true));
+    public RegisterCopySearch BeginSearch(long now) => new(
+        context.Lineage.Incarnation,
+        context.Configuration!,
+        ++_lastSearchTag,
+        context.Setup.SuccessionTiming,
+        DescribeCopy(now, context.Lineage.Incarnation, withValue: true));
 
     private RegisterCopy DescribeCopy(long now, Guid incarnation, bool withValue)
     {

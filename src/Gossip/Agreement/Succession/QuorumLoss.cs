@@ -18,17 +18,29 @@ namespace Gossip.Agreement;
 /// </param>
 internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven, bool IsSuspected, ImmutableArray<AgreementPeer> Unreachable)
 {
+    /// <summary>A present member that is still opening its store, which may have the latest copy or a newer list of acceptors.</summary>
+    public AgreementPeer? Opening { get; init; }
+
     /// <summary>Assesses the loss from what this node knows.</summary>
-    public static QuorumLoss Assess(Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    public static QuorumLoss Assess(
+        Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool replacesDamagedStore = false)
     {
         ImmutableArray<AcceptorId> lost =
-            [.. configuration.Acceptors.Where(voter => IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
+        [
+            .. configuration.Acceptors.Where(voter =>
+                !(replacesDamagedStore && voter.Node == self.Node) && IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch))),
+        ];
         var isProven = lost.Length >= configuration.Majority;
         var isSuspected = isProven || configuration.Acceptors.Count(voter => IsLost(voter, peer => peer.MayHaveLost(voter))) >= configuration.Majority;
-        return new QuorumLoss(lost, isProven, isSuspected, isProven
-            ? [.. peers.Values.Where(peer =>
-                !peer.IsPresent && peer.Notice is { OffersVote: true } notice && !(peer.Presence == PeerPresence.Left && !notice.IsDurable))]
-            : []);
+        var holders = isProven ? peers.Values.Where(MayHaveCopy).ToList() : [];
+        return new QuorumLoss(lost, isProven, isSuspected, [.. holders.Where(static peer => !peer.IsPresent)])
+        {
+            Opening = holders.Find(static peer => peer is { IsPresent: true, Notice: null }),
+        };
+
+        bool MayHaveCopy(AgreementPeer peer) => peer.Notice is { } notice
+            ? notice.OffersVote && !(peer.Presence == PeerPresence.Left && !notice.IsDurable)
+            : peer.MayHaveUnopenedCopy(configuration);
 
         bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> predicate) =>
             voter.Node == self.Node ? voter != self : peers.TryGetValue(voter.Node, out var peer) && predicate(peer);

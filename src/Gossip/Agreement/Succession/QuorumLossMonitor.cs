@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 /// Tracks whether the node's register has lost a majority of its voters for good. Once the proof of that loss has held for long enough, the loss is final, and
 /// a new register (a successor) may be created. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class QuorumLossMonitor(SuccessionTiming timing)
+internal sealed class QuorumLossMonitor(SuccessionTiming timing, string name)
 {
     private Guid _incarnation;
     private QuorumLoss? _loss;
@@ -37,10 +37,13 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing)
     {
         var (wasProven, wasFinal) = incarnation == _incarnation ? (IsProven, IsFinal) : (false, false);
         (_incarnation, _loss) = (incarnation, loss);
-        _provenSince = !loss.IsProven ? long.MaxValue : wasProven ? _provenSince : now;
+        
+        // The delays begin anew while a member opens its store, so that it has time to return if it is restarted meanwhile.
+        _provenSince = !loss.IsProven ? long.MaxValue : wasProven && loss.Opening is null ? _provenSince : now;
         var delay = timing.LossDelay + (loss.Unreachable.IsEmpty ? TimeSpan.Zero : timing.MissingDelay);
         IsFinal = hasVotedForSuccessor || (loss.IsProven && now - _provenSince >= delay.Ticks);
         WaitReason = !loss.IsProven || IsFinal ? ""
+            : loss.Opening is { } opening ? RegisterCopySearch.DescribeAwaited(opening, name)
             : loss.Unreachable.IsEmpty ? "this node is waiting in case another member knows a newer list of voters"
             : $"{string.Join(", ", loss.Unreachable)} cannot be reached and may know a newer list of voters, "
                 + "so this node waits a little longer";

@@ -53,28 +53,14 @@ internal sealed class Recovery(AgreementContext context, EpochFollower follower,
     private string? GetRefusalReason(long now, bool recovers) => context.Lineage.IsNone ? $"this node does not know of any {context.Setup.Name} to recover"
         : recovers && !context.Selection.OffersVote ? $"this node does not vote, or its store failed: recover the {context.Setup.Name} on a node that votes"
         : recovers && context.IsQuorate ? "a majority of the voters is present, so there is nothing to recover"
-        : recovers && FindOpeningVoter() is { } opening
-            ? $"a majority of the voters is present, but {opening} is still opening the {context.Setup.Name}: wait for that, or stop the node if it cannot"
+        : recovers && context.Peers.Values.FirstOrDefault(peer => peer.IsPresent && peer.MayHaveUnopenedCopy(context.Configuration!)) is { } opening
+            ? RegisterCopySearch.DescribeAwaited(opening, context.Setup.Name)
         : recovers && succession.Loss.ProvenFor(now) is { } time && time < context.Setup.SuccessionTiming.RecoveryDelay ? string.Create(
             CultureInfo.InvariantCulture,
             $"a recovery could create a second successor, because the bootstrap nodes are about to create one "
             + $"({succession.WaitReason}); "
             + $"try again in {(context.Setup.SuccessionTiming.RecoveryDelay - time).TotalSeconds:0} s")
         : null;
-
-    /// <summary>Finds a voter that is still opening its store, if such voters complete a majority. A survey would miss their copies.</summary>
-    private AgreementPeer? FindOpeningVoter()
-    {
-        if (context.Configuration is not { } configuration || context.Setup.HasStore is not { } hasStore)
-        {
-            return null;
-        }
-
-        var opening = configuration.Acceptors
-            .Where(voter => context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: null } && hasStore(voter)).ToList();
-        var serving = configuration.Acceptors.Count(voter => voter == context.Setup.Acceptor || QuorumLoss.Serves(voter, context.Lineage, context.Peers));
-        return opening.Count > 0 && opening.Count + serving >= configuration.Majority ? context.Peers[opening[0].Node] : null;
-    }
 
     private void CheckSurvey(long now)
     {
@@ -84,7 +70,7 @@ internal sealed class Recovery(AgreementContext context, EpochFollower follower,
         }
 
         var best = survey.Search.Update(now, context.Peers.Values, context.Outbox.Requests, survey.Recovers);
-        if (!survey.Search.IsSurveyComplete || (survey.Recovers && best is null))
+        if (survey.Search.Awaited is not null && !survey.Search.IsStalled(now))
         {
             return;
         }
@@ -92,6 +78,14 @@ internal sealed class Recovery(AgreementContext context, EpochFollower follower,
         if (GetRefusalReason(now, survey.Recovers) is { } refusal)
         {
             AbortSurvey(refusal); // missing voters may have come back during the survey
+            return;
+        }
+
+        if (survey.Recovers && best is null)
+        {
+            AbortSurvey(survey.Search.Awaited is { } awaited
+                ? RegisterCopySearch.DescribeAwaited(awaited, context.Setup.Name)
+                : "the member with the latest copy has gone, so try again");
             return;
         }
 

@@ -6,15 +6,16 @@ namespace Gossip.Agreement;
 /// Asks the members for their copies of a register, and fetches the latest one. The result includes every chosen (committed) change that a reachable member
 /// still has. It may also include changes that were accepted but never chosen, which are then treated as chosen. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, SuccessionTiming timing, RegisterCopy own)
+/// <remarks>
+/// The search never goes on without a present member that may have a later copy, however slow that member is. <see cref="Awaited"/> names it.
+/// </remarks>
+internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters, ulong tag, SuccessionTiming timing, RegisterCopy own)
 {
     private readonly HashSet<NodeId> _asked = [];
     private readonly Dictionary<NodeId, RegisterCopy> _copies = new() { [own.From.Node] = own };
-    private RegisterCopy? _best;
-    private long _height = own.Height;
-    private long _startedAt = long.MinValue;
+    private NodeId _source;
+    private long _deadline = long.MaxValue;
     private long _retryAt;
-    private long _fetchDeadline;
 
     /// <summary>The incarnation of the register.</summary>
     public Guid Incarnation => incarnation;
@@ -22,8 +23,18 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
     /// <summary>The answers so far, the latest copy first.</summary>
     public ImmutableArray<RegisterCopy> Copies => [.. _copies.Values.OrderByDescending(reported => reported.Rank).ThenBy(reported => reported.From.Node)];
 
-    /// <summary>Whether all members have answered, or the wait for them has timed out.</summary>
-    public bool IsSurveyComplete { get; private set; }
+    /// <summary>The greatest height (version number) of the state that any member has seen.</summary>
+    public long Height { get; private set; } = own.Height;
+
+    /// <summary>A member that has not answered yet, or has not sent its value. Null if there is none.</summary>
+    public AgreementPeer? Awaited { get; private set; }
+
+    public static string DescribeAwaited(AgreementPeer peer, string register) =>
+        $"{peer} {(peer.Notice is null ? "is still opening" : "has not sent its copy of")} the {register}, and may have the latest data: "
+        + "wait for that, or stop the node if it cannot";
+
+    /// <summary>Whether the search has made no progress for <see cref="SuccessionTiming.CopyTimeout"/>.</summary>
+    public bool IsStalled(long now) => now >= _deadline;
 
     /// <summary>Handles an answer. Returns false when it does not belong to this search.</summary>
     public bool OnReply(RegisterCopy copy)
@@ -34,12 +45,12 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
         }
 
         _copies[copy.From.Node] = copy;
-        _height = Math.Max(_height, copy.Height);
+        Height = Math.Max(Height, copy.Height);
         return true;
     }
 
-    /// <summary>Handles a chunk of a large state. While chunks arrive, the search does not fall back to an older copy.</summary>
-    public void OnProgress(long now) => _fetchDeadline = now + timing.CopyTimeout.Ticks;
+    /// <summary>Handles a chunk of a large state. While chunks arrive, the search is not stalled.</summary>
+    public void OnProgress(long now) => _deadline = now + timing.CopyTimeout.Ticks;
 
     /// <summary>Continues the search, and sends the next requests.</summary>
     /// <param name="now">The time.</param>
@@ -52,50 +63,44 @@ internal sealed class RegisterCopySearch(Guid incarnation, ulong tag, Succession
     /// </returns>
     public RegisterCopy? Update(long now, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests, bool fetch)
     {
-        _startedAt = _startedAt == long.MinValue ? now : _startedAt;
-        var silent = peers.Where(peer => peer is { IsPresent: true, Notice: not null } && !_copies.ContainsKey(peer.Id)).ToList();
-        IsSurveyComplete |= silent.Count == 0 || now - _startedAt >= timing.CopyTimeout.Ticks;
+        _deadline = Math.Min(_deadline, now + timing.CopyTimeout.Ticks);
         var isDue = now >= _retryAt;
         _retryAt = isDue ? now + timing.RetryInterval.Ticks : _retryAt;
-        if (!IsSurveyComplete)
+        var silent = peers.Where(peer => peer.IsPresent && !_copies.ContainsKey(peer.Id) && (peer.Notice is not null || peer.MayHaveUnopenedCopy(voters)))
+            .ToList();
+        foreach (var peer in silent.Where(peer => isDue && peer.Notice is not null))
         {
-            foreach (var peer in silent.Where(_ => isDue))
-            {
-                Ask(peer.Id, peer.Notice!.Store, wantsValue: false, requests);
-            }
-
-            return null;
+            Ask(peer.Id, peer.Notice!.Store, wantsValue: false, requests);
         }
 
-        return fetch ? Fetch(now, isDue, requests) : null;
+        Awaited = silent.FirstOrDefault();
+        return fetch && Awaited is null ? Fetch(now, isDue, peers, requests) : null;
     }
 
-    /// <summary>The greatest height (version number) of the state that any member has seen.</summary>
-    public long Height => _height;
-
-    private RegisterCopy? Fetch(long now, bool isDue, List<(NodeId To, AcceptorRequest Request)> requests)
+    private RegisterCopy? Fetch(long now, bool isDue, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)
     {
-        var latest = Copies[0];
-        if (latest.Value is not null || latest.Position == Position.None)
+        var copies = Copies;
+        var latest = copies[0];
+        if (copies.FirstOrDefault(copy => copy.Rank == latest.Rank && (copy.Value is not null || copy.Position == Position.None)) is { } complete)
         {
-            return latest;
+            return complete;
         }
 
-        if (_best is null || _best.From != latest.From)
+        if (_source != latest.From.Node)
         {
-            (_best, _fetchDeadline, isDue) = (latest, now + timing.CopyTimeout.Ticks, true);
+            (_source, isDue) = (latest.From.Node, true);
+            OnProgress(now);
         }
 
-        if (now >= _fetchDeadline)
+        Awaited = peers.FirstOrDefault(peer => peer.Id == _source);
+        if (Awaited is { IsPresent: true } && isDue)
         {
-            _copies.Remove(latest.From.Node); // the member did not send its value in time, so the next best copy is used
-            _asked.Remove(latest.From.Node);
-            return null;
+            Ask(_source, latest.From.Store, wantsValue: true, requests);
         }
-
-        if (isDue)
+        else if (Awaited is not { IsPresent: true } && now - _deadline >= timing.MissingDelay.Ticks)
         {
-            Ask(latest.From.Node, latest.From.Store, wantsValue: true, requests);
+            _copies.Remove(_source); // the member has not returned, so the next best copy is used
+            _asked.Remove(_source);
         }
 
         return null;

@@ -8,7 +8,7 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
 {
     private Bootstrap? _successorBootstrap;
 
-    public QuorumLossMonitor Loss { get; } = new(context.Setup.SuccessionTiming);
+    public QuorumLossMonitor Loss { get; } = new(context.Setup.SuccessionTiming, context.Setup.Name);
 
     /// <summary>The search for the copy that the successor starts from, while one is running.</summary>
     public RegisterCopySearch? Search { get; private set; }
@@ -17,7 +17,9 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
     public Bootstrap ActiveBootstrap => _successorBootstrap ?? context.Bootstrap;
 
     /// <summary>Describes what the creation of a successor is waiting for.</summary>
-    public string WaitReason => Loss.IsFinal ? ActiveBootstrap.WaitReason : Loss.WaitReason;
+    public string WaitReason => !Loss.IsFinal ? Loss.WaitReason
+        : Search?.Awaited is { } awaited ? RegisterCopySearch.DescribeAwaited(awaited, context.Setup.Name)
+        : ActiveBootstrap.WaitReason;
 
     /// <summary>Forgets the loss, because the node switches to another register.</summary>
     public void Reset()
@@ -41,7 +43,7 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
         // only while no majority is present.
         var hasVotedForSuccessor = context.VotesForSuccessor && context.Acceptor.PreviousValue is { } before
             && before.Lineage.Incarnation == context.Lineage.Incarnation && before.Configuration.Epoch == configuration.Epoch && !context.IsQuorate;
-        var loss = QuorumLoss.Assess(configuration, context.Lineage.Incarnation, context.Setup.Acceptor, context.Peers);
+        var loss = QuorumLoss.Assess(configuration, context.Lineage.Incarnation, context.Setup.Acceptor, context.Peers, context.Setup.ReplacesDamagedStore);
         if (Loss.Update(now, context.Lineage.Incarnation, loss, hasVotedForSuccessor))
         {
             context.Report(AgreementEventKind.Lost, $"{context.Lineage}, {configuration}, lost stores {string.Join(", ", loss.Lost)}");

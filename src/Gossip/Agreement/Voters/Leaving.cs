@@ -49,6 +49,11 @@ internal sealed class Leaving(AgreementContext context)
             // A voter with an in-memory store is always replaced, because its store ends with the process.
             var voters = context.Configuration!;
             var others = voters.Acceptors.Where(voter => voter != context.Setup.Acceptor && context.Peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
+            if (others.Any(voter => context.Peers[voter.Node].Notice is null))
+            {
+                shutdown.OnOpening(now);
+            }
+
             var keepsVote = context.Setup.IsDurable && context.IsVoter
                 ? shutdown.Update(now, context.Client.Register, voters.Majority, [.. others], context.Outbox.Requests)
                 : false;

@@ -22,6 +22,7 @@ internal sealed class VoterShutdown(VoterTiming timing)
     private ulong _tag = FirstTag;
     private bool _isSecondQuery;
     private long _deadline;
+    private long? _openingDeadline;
 
     /// <summary>The time of the next check.</summary>
     public long NextDeadline { get; private set; }
@@ -38,6 +39,9 @@ internal sealed class VoterShutdown(VoterTiming timing)
             _ = report.IsLeaving ? _leaving.Add(report.From) : _staying.Add(report.From);
         }
     }
+
+    /// <summary>Handles an acceptor that is still opening its store. It gets some time, because to replace this node now could leave one voter.</summary>
+    public void OnOpening(long now) => _openingDeadline ??= now + timing.CatchUpTimeout.Ticks;
 
     /// <summary>Whether an acceptor reported that it is leaving.</summary>
     public bool IsLeaving(AcceptorId acceptor) => _leaving.Contains(acceptor);
@@ -58,7 +62,7 @@ internal sealed class VoterShutdown(VoterTiming timing)
             _leaving.Clear();
         }
 
-        if (others.Count(acceptor => !IsLeaving(acceptor)) < needed || now >= _deadline)
+        if (others.Count(acceptor => !IsLeaving(acceptor)) < needed || now >= Math.Max(_deadline, _openingDeadline ?? _deadline))
         {
             return false;
         }

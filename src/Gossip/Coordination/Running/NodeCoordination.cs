@@ -18,11 +18,6 @@ namespace Gossip.Coordination;
 /// </summary>
 internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisposable
 {
-    /// <summary>The name of the register's directory, which is inside the table's data directory.</summary>
-    private const string DirectoryName = "coordination";
-
-    /// <summary>The name of a marker file next to the register's directory. If the directory is deleted, the marker still shows that it once existed.</summary>
-    private const string MarkerFileName = "coordination.created";
 
     /// <summary>
     /// The height (version number) of the lock store is announced only when it reaches the next multiple of this number. Announcing each height would cause
@@ -45,10 +40,13 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     private readonly CoordinationFormat _format;
     private readonly SemaphoreSlim _openLock = new(1, 1);
     private readonly StoreGrowth _growth;
+    private readonly LockStoreDirectory _directory;
     private Task _search = Task.CompletedTask;
     private Task _rowKeeper = Task.CompletedTask;
     private Task _monitor = Task.CompletedTask;
     private int _isSearching;
+    private volatile bool _isOpening;
+    private volatile Exception? _openError;
     private CoordinationHost? _host;
 
     /// <param name="node">The node.</param>
@@ -62,17 +60,19 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         _format = new CoordinationFormat(options.LeaseTime);
         Monitor = new UsageMonitor(node, () => Host?.Agreement);
         _growth = new StoreGrowth(node, Monitor);
+        _directory = new LockStoreDirectory(node, settings, table.Agreement.Setup.Acceptor.Store, _format, random);
     }
 
     public static RegisterRole Role { get; } = new(
         "lock store",
         "locks",
         static state => ((CoordinationState)state).Bytes,
-        new RegisterFacts("coordination", "coordination.version", HeightStep),
+        new RegisterFacts("coordination", "coordination.version", HeightStep, NodeTable.Role.Facts.Notice),
         MessageKind.CoordinationRequest,
         static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
         static message => new CoordinationUnavailableException(
-            $"{message} Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.", mayHaveHappened: false));
+            $"{message} Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.", mayHaveHappened: false),
+        new RegisterExport(".backup", static (state, path, now) => LockStoreDirectory.ExportAsync((CoordinationState)state, path, now)));
 
     public PacketKind? Packets => PacketKind.Agreement;
 
@@ -86,16 +86,13 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     public bool IsHeldSmall => Monitor.Latest is not { IsLarge: true } && Monitor.FindOutdated(Host?.Agreement.Voters).Count > 0;
 
     /// <summary>Whether this node has opened the register, has a store of it from before a restart, or knows its voters from gossip.</summary>
-    public bool IsKnown => Host is not null || HasStoreDirectory || FindAnnouncedOrigin() is not null;
+    public bool IsKnown => Host is not null || _directory.Exists || FindAnnouncedOrigin() is not null;
 
-    private bool HasStoreDirectory => _settings.DataDirectory is not null && Directory.Exists(StorePath);
-
-    private string StorePath => Path.Combine(_settings.DataDirectory!, DirectoryName);
-
-    /// <summary>Looks for the register if the node took part in it before a restart.</summary>
+    /// <summary>Opens the register if the node took part in it before a restart, or is going to.</summary>
     public void Start()
     {
-        if (HasStoreDirectory)
+        _isOpening = _directory.Exists || (_table.Agreement.Setup.OffersVote && FindAnnouncedOrigin() is not null);
+        if (_isOpening)
         {
             StartSearch();
         }
@@ -212,12 +209,14 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         return (await host.WriteAsync(new RaiseVersion(above), cancellationToken).ConfigureAwait(false)).Outcome == CoordinationOutcome.Done;
     }
 
-    /// <summary>Gets the status without opening the register. Returns null if it does not exist, or if this node may vote and so is about to open it.</summary>
+    /// <summary>Gets the status without opening the register. Returns null if it does not exist, or is so new that this node is about to open it.</summary>
     public async Task<TableStatus?> GetStatusAsync(CancellationToken cancellationToken)
     {
+        var isOpening = _isOpening || _openError is not null; // first, because the host is set before these are cleared
         if (Host is not { } host)
         {
-            return !_table.Agreement.Setup.OffersVote && AnnouncedStatus.Read(Role, _node.View, _table.Agreement.Voters) is { } announced
+            return isOpening ? DescribeOpening()
+                : !_table.Agreement.Setup.OffersVote && AnnouncedStatus.Read(Role, _node.View, _table.Agreement.Voters) is { } announced
                 ? announced with { StoreUsage = Monitor.Usage }
                 : null;
         }
@@ -265,6 +264,17 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         }
     }
 
+    private TableStatus DescribeOpening()
+    {
+        var status = AnnouncedStatus.Read(Role, _node.View, _table.Agreement.Voters)
+            ?? new TableStatus { Incarnation = Guid.Empty, Epoch = 0, KnownVersion = null, Diagnosis = "" };
+        return status with
+        {
+            IsPreparing = true,
+            Diagnosis = _openError is { } error ? $"This node cannot open the {Role.Name}. {error.Message}" : $"This node is still opening the {Role.Name}.",
+        };
+    }
+
     private async ValueTask<ReadAnswer> OpenAndReadAsync(ReadQuestion question, CancellationToken cancellationToken) =>
         await GetHostAsync(createIfMissing: false, cancellationToken).ConfigureAwait(false) is { } host
             ? await host.Reads.ReadAsync(question, cancellationToken).ConfigureAwait(false)
@@ -298,11 +308,11 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     }
 
     /// <summary>
-    /// Looks for the register in the background. Only nodes that may vote do so, because other nodes need the register only for their own calls.
+    /// Looks for the register in the background. Only nodes that may vote or have a copy do so. Other nodes need it only for their own calls.
     /// </summary>
     private void StartSearch()
     {
-        if (_table.Agreement.Setup.OffersVote && Interlocked.Exchange(ref _isSearching, 1) == 0)
+        if ((_table.Agreement.Setup.OffersVote || _isOpening) && Interlocked.Exchange(ref _isSearching, 1) == 0)
         {
             _search = _scheduler.Start(SearchAsync);
         }
@@ -310,16 +320,27 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
     private async Task SearchAsync()
     {
-        try
+        do
         {
-            await OpenAsync(createIfMissing: false, lastKnown: null, _node.Stopped).ConfigureAwait(false);
-        }
-        catch (GossipException e)
-        {
-            AgreementLog.CoordinationNotOpened(_node.Logger, e);
-        }
+            try
+            {
+                await OpenAsync(createIfMissing: false, lastKnown: null, _node.Stopped).ConfigureAwait(false);
+                (_isOpening, _openError) = (false, null);
+            }
+            catch (Exception e) when (!_node.Stopped.IsCancellationRequested)
+            {
+                if (e.Message != _openError?.Message)
+                {
+                    AgreementLog.CoordinationNotOpened(_node.Logger, e);
+                }
 
-        await _scheduler.DelayAsync(SearchPause, _node.Stopped).ConfigureAwait(false);
+                _openError = e;
+            }
+
+            await _scheduler.DelayAsync(SearchPause, _node.Stopped).ConfigureAwait(false);
+        }
+        while (Host is null && (_isOpening || _openError is not null || FindAnnouncedOrigin() is not null));
+
         Volatile.Write(ref _isSearching, 0);
     }
 
@@ -343,7 +364,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
                     host.Agreement.Router.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
                 }
             }
-            catch (GossipException e)
+            catch (GossipException e) when (!_node.Stopped.IsCancellationRequested)
             {
                 AgreementLog.CoordinationNotOpened(_node.Logger, e);
             }
@@ -367,11 +388,11 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
             }
 
             var origin = FindAnnouncedOrigin() ?? lastKnown;
-            var store = origin is null && HasStoreDirectory ? await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false) : null;
-            if (store is { Recovered: null })
+            var store = origin is null && _directory.Exists ? await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false) : null;
+            if (store is { Recovered: not { KnowsRegister: true } })
             {
                 await store.DisposeAsync().ConfigureAwait(false);
-                store = null; // the previous process ended before it joined the register
+                store = null; // the previous process ended before it joined the register, or the store was damaged
             }
 
             if (store is null)
@@ -382,7 +403,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
                     return null;
                 }
 
-                store = await OpenStoreAsync(linkedCts.Token).ConfigureAwait(false);
+                store = await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false);
             }
 
             var tableSetup = _table.Agreement.Setup;
@@ -392,7 +413,6 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
                 Name = Role.Name,
                 Origin = origin,
                 PreferredVoters = () => _table.Agreement.Voters,
-                HasStore = HasStore,
             };
             var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
             Volatile.Write(ref _host, host);
@@ -405,51 +425,6 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
             _openLock.Release();
         }
     }
-
-    /// <summary>
-    /// Opens the acceptor store, in which this node keeps its votes on the register. The first such store reuses the id of the node's acceptor store for
-    /// the table, because the hidden table row names the first voters by that id. A re-created store needs a new id, because it has lost the promises that
-    /// the first store made.
-    /// </summary>
-    private async Task<IAcceptorStore> OpenStoreAsync(CancellationToken cancellationToken)
-    {
-        var tableStoreId = _table.Agreement.Setup.Acceptor.Store;
-        if (_settings.DataDirectory is not { } directory)
-        {
-            return new MemoryStore(tableStoreId);
-        }
-
-        var isFirst = !File.Exists(Path.Combine(directory, MarkerFileName));
-        var store = await _settings.OpenStoreAsync(
-            _node,
-            Role,
-            StorePath,
-            isFirst ? tableStoreId : _random.NextGuid(),
-            _random.NextGuid(),
-            _format,
-            cancellationToken).ConfigureAwait(false);
-        if (isFirst)
-        {
-            try
-            {
-                StoreDirectory.CreateMarkerFile(directory, MarkerFileName);
-            }
-            catch
-            {
-                await store.DisposeAsync().ConfigureAwait(false);
-                throw;
-            }
-        }
-
-        return store;
-    }
-
-    /// <summary>
-    /// Whether a member may vote and still has the data directory of an acceptor. Its store for the table shows that, because it is opened first and has the
-    /// same id (see <see cref="OpenStoreAsync"/>).
-    /// </summary>
-    private bool HasStore(AcceptorId acceptor) => new PeerDirectory(_table.Agreement.Role.Facts).Read(_node.View)
-        .Any(peer => peer.Id == acceptor.Node && peer.Notice is { OffersVote: true } notice && notice.Store == acceptor.Store);
 
     /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
     private RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Facts).Read(_node.View)

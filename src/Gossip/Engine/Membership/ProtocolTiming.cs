@@ -60,6 +60,9 @@ internal sealed record ProtocolTiming
     /// <summary>The shortest time between two attempts to contact one dead member.</summary>
     public required TimeSpan ReconnectMin { get; init; }
 
+    /// <summary>The longest time between two calls of a small cluster to an absent seed. A first start waits for a few of them, so it is short.</summary>
+    public TimeSpan CallInterval => ReconnectMin / 10;
+
     /// <summary>
     /// The longest interval between two attempts to contact one dead member, not counting jitter. Jitter can make the interval up to twice as long.
     /// </summary>

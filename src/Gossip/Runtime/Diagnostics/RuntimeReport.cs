@@ -15,6 +15,7 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
     private readonly Throttle _warningLimit = new(time, WarningInterval);
     private readonly Throttle _refusalLimit = new(time, WarningInterval);
     private readonly Throttle _keyLimit = new(time, WarningInterval);
+    private readonly Throttle _rivalLimit = new(time, WarningInterval);
 
     public NodeCounters Counters { get; } = new();
 
@@ -37,6 +38,9 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
                 break;
             case EngineEventKind.NewcomerRefused when _refusalLimit.TryAcquire():
                 GossipLog.NewcomerRefused(logger, engineEvent.Subject, engineEvent.Endpoint.ToString(), engineEvent.Reason);
+                break;
+            case EngineEventKind.OtherTable when _rivalLimit.TryAcquire():
+                GossipLog.OtherTable(logger, engineEvent.Reason);
                 break;
             case EngineEventKind.TableFull when _warningLimit.TryAcquire():
                 GossipLog.TableFull(logger, maxMembers, engineEvent.Subject, engineEvent.Endpoint.ToString());

@@ -123,6 +123,8 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
                 + "EncryptionKeys. If the remote node sets AllowedNetworks, they must contain this node's address."),
             JoinStatus.ClusterMismatch => (JoinFailure.ClusterMismatch,
                 $"the node there belongs to another cluster{(reason is null ? "" : $": {reason}")}. Give both the same ClusterName and ServiceId."),
+            JoinStatus.OtherTable => (JoinFailure.ClusterMismatch,
+                "the node there has the same cluster name, but another table. The log and the health check name the side to stop."),
             JoinStatus.VersionMismatch => (JoinFailure.VersionMismatch,
                 $"{reason ?? "the node there does not accept this version"}. Check the library's version and ApplicationVersion on both sides."),
             JoinStatus.Self => (JoinFailure.Self, "it is this node itself. Add the address of another node."),

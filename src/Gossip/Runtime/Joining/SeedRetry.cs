@@ -36,11 +36,21 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     private readonly Dictionary<string, bool> _seeds = []; // value: whether the seed is a guessed default port
     private readonly HashSet<string> _loggedAbsent = []; // seeds whose failure was logged
     private IReadOnlyList<string> _provided = []; // the latest seeds of the providers
+    private volatile NodeEndpoint[] _endpoints = [];
 
     // The node that accepted a join at each endpoint. The view may list that node at another address.
     private readonly ConcurrentDictionary<NodeEndpoint, NodeId> _nodesByEndpoint = new();
 
     public int Count => All.Count;
+
+    /// <summary>Whether the node has seeds other than guessed ones.</summary>
+    public bool IsConfigured => GetSeeds(includeGuessed: false).Count > 0;
+
+    /// <summary>The endpoints of those seeds at the latest lookup. The same list is returned until they change.</summary>
+    public IReadOnlyList<NodeEndpoint> Endpoints => _endpoints;
+
+    /// <summary>Called when <see cref="Endpoints"/> has changed.</summary>
+    public Action? Resolved { get; set; }
 
     /// <summary>All seeds, without duplicates.</summary>
     public IReadOnlyList<string> All => GetSeeds(includeGuessed: true);
@@ -80,6 +90,12 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// <param name="cancellationToken">Cancels the lookups.</param>
     public async Task<bool> HasUnknownNodesAsync(bool includeUnresolved, CancellationToken cancellationToken) =>
         (await FindMissingAsync(views.Current, cancellationToken).ConfigureAwait(false)).Exists(seed => seed.Endpoints.Count > 0 || includeUnresolved);
+
+    /// <summary>Looks the seeds up, and updates <see cref="Endpoints"/>.</summary>
+    public Task ResolveAsync(CancellationToken cancellationToken) => FindMissingAsync(views.Current, cancellationToken);
+
+    /// <summary>Whether this node, or a member that is neither suspected nor leaving, listens at an endpoint.</summary>
+    public bool IsAlive(ClusterView view, NodeEndpoint endpoint) => view.Local.Endpoint.SharesAddressWith(endpoint) || IsKnown(view, endpoint, onlyAlive: true);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -219,11 +235,13 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
         List<MissingSeed> missing = [];
         List<NodeEndpoint> resolved = [];
+        HashSet<NodeEndpoint> configured = [];
         foreach (var seed in GetSeeds(includeGuessed: isAlone))
         {
             // A name can resolve to both this node and other nodes. This node's own endpoint is skipped, but the other endpoints are still tried.
             var endpoints = await joiner.ResolveAsync(seed, cancellationToken).ConfigureAwait(false);
             resolved.AddRange(endpoints);
+            configured.UnionWith(IsGuess(seed) ? [] : endpoints);
             var unknown = SeedEndpoints.SelectUnknown(endpoints, self, endpoint => IsKnown(current, endpoint));
             if (unknown.Count > 0 || endpoints.Count == 0)
             {
@@ -239,6 +257,12 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
             }
         }
 
+        if (!configured.SetEquals(_endpoints))
+        {
+            _endpoints = [.. configured];
+            Resolved?.Invoke();
+        }
+
         return missing;
     }
 
@@ -251,12 +275,13 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     }
 
     /// <summary>Whether a known member listens at an endpoint. This scans the view, to avoid allocating a set of all members for each call.</summary>
-    private bool IsKnown(ClusterView view, NodeEndpoint endpoint)
+    private bool IsKnown(ClusterView view, NodeEndpoint endpoint, bool onlyAlive = false)
     {
         var hasJoinedThrough = _nodesByEndpoint.TryGetValue(endpoint, out var acceptedById);
         foreach (var member in view.Members)
         {
-            if (!member.IsLocal && member.IsPresent && (member.Endpoint.SharesAddressWith(endpoint) || (hasJoinedThrough && member.Id == acceptedById)))
+            if (!member.IsLocal && (onlyAlive ? member.State == MemberState.Alive : member.IsPresent)
+                && (member.Endpoint.SharesAddressWith(endpoint) || (hasJoinedThrough && member.Id == acceptedById)))
             {
                 return true;
             }

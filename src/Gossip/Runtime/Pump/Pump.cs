@@ -230,7 +230,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
                 _engine.OnClosed(now, item.Endpoint);
                 break;
             case PumpItemKind.SendFailed:
-                _engine.OnSendFailed(now);
+                _engine.OnSendFailed(now, item.Endpoint);
                 break;
             case PumpItemKind.DatagramsUsed:
                 _engine.OnDatagramsUsed(now, item.Endpoint);

@@ -6,6 +6,8 @@ namespace Gossip.Tests.Agreement.Storage;
 /// <content>What a crash leaves behind is repaired, and any other damage is refused.</content>
 public sealed partial class DirectoryStoreTests
 {
+    private static int PromiseFrameBytes => LogFrame.HeaderSize + DirectoryStore.Encode([new PromiseRecord(Ballot(3))]).Length;
+
     [Theory]
     [InlineData(0)]
     [InlineData(4096)]
@@ -14,8 +16,10 @@ public sealed partial class DirectoryStoreTests
         var before = await WriteAsync(3);
         var log = Log();
         var whole = await ReadFramesAsync();
+        var mark = await File.ReadAllBytesAsync(Path.Combine(_path, FlushMark.FileName), TestContext.Current.CancellationToken);
         await AppendAsync(before, 1);
         var longer = await ReadFramesAsync();
+        await File.WriteAllBytesAsync(Path.Combine(_path, FlushMark.FileName), mark, TestContext.Current.CancellationToken); // the flush did not return
         Assert.True(longer.Length > whole.Length);
         for (var length = whole.Length; length <= longer.AsSpan().LastIndexOfAnyExcept((byte)0); length++)
         {
@@ -23,17 +27,36 @@ public sealed partial class DirectoryStoreTests
             await using var store = Open();
             Assert.Equal(3UL, Restore(store).PromisedBallot.Round);
             Assert.Equal(whole.Length, new FileInfo(log).Length);
+            Assert.Equal(length > whole.Length, store.Cut is not null);
         }
     }
 
     [Fact]
-    public async Task Damaged_last_record_is_cut_off_as_a_torn_write()
+    public async Task Log_without_a_flushed_write_is_damaged_at_any_length()
     {
         await WriteAsync(3);
-        var log = Log();
         var bytes = await ReadFramesAsync();
+        for (var length = 0; length < bytes.Length; length++)
+        {
+            await File.WriteAllBytesAsync(Log(), bytes[..length], TestContext.Current.CancellationToken);
+
+            Assert.Equal(length >= bytes.Length - PromiseFrameBytes, Assert.Throws<TableStoreException>(() => Open()).Damage!.IsOnlyLastWrite);
+        }
+    }
+
+    /// <summary>Released versions write no mark.</summary>
+    [Fact]
+    public async Task Log_without_a_mark_is_damaged_only_if_more_than_one_write_is_spoiled()
+    {
+        await WriteAsync(3);
+        var bytes = await ReadFramesAsync();
+        File.Delete(Path.Combine(_path, FlushMark.FileName));
+        var spoiled = PromiseFrameBytes + 1;
+        await File.WriteAllBytesAsync(Log(), [.. bytes[..^spoiled], .. Enumerable.Repeat((byte)0xa5, spoiled)], TestContext.Current.CancellationToken);
+        Assert.Equal(TableStoreFailure.Damaged, Assert.Throws<TableStoreException>(() => Open()).Failure);
+
         bytes[^1] ^= 1;
-        await File.WriteAllBytesAsync(log, bytes, TestContext.Current.CancellationToken);
+        await File.WriteAllBytesAsync(Log(), bytes, TestContext.Current.CancellationToken);
         await using var store = Open();
         Assert.Equal(2UL, Restore(store).PromisedBallot.Round);
     }

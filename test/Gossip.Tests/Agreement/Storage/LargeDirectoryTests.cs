@@ -29,7 +29,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
         Assert.InRange(writes, size / 750, size / 500); // a record takes less than 250 bytes besides its value
         Assert.Equal((isLarge, isLarge ? 2 : 1), (_voter.IsCheckpointPending, _voter.Version));
         _voter.RunCheckpoint();
-        Assert.Equal(isLarge ? ["checkpoint", "checkpoint-2", "identity", "lock", "log-2"] : ["checkpoint", "identity", "lock", "log-2"], _voter.Files());
+        Assert.Equal(isLarge ? ["checkpoint", "checkpoint-2", "flushed", "identity", "lock", "log-2"] : ["checkpoint", "flushed", "identity", "lock", "log-2"], _voter.Files());
         await AssertReopensAsync();
     }
 
@@ -136,7 +136,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
 
         _voter.BeforeStep = null;
         await _voter.Store.RepairAsync();
-        Assert.Equal(["checkpoint", "checkpoint-3", "identity", "lock", "log-3"], _voter.Files());
+        Assert.Equal(["checkpoint", "checkpoint-3", "flushed", "identity", "lock", "log-3"], _voter.Files());
         await AssertReopensAsync();
     }
 
@@ -183,7 +183,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
             await _voter.WriteAsync();
         }
 
-        Assert.Equal(["checkpoint", "checkpoint-1", "identity", "lock", "log-1", "log-5"], _voter.Files());
+        Assert.Equal(["checkpoint", "checkpoint-1", "flushed", "identity", "lock", "log-1", "log-5"], _voter.Files());
     }
 
     [Theory]

@@ -78,12 +78,28 @@ public sealed class SuccessorContentTests
         Assert.Equal(later, asker.Engine.Configuration);
     }
 
+    [Fact]
+    public void Search_waits_for_a_slow_member_and_for_its_later_copy()
+    {
+        var search = new RegisterCopySearch(LonelyEngine.Lineage.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), Tells(2, default, 1));
+        var (slow, later, hours) = (LonelyEngine.Here(3), Tells(3, default, 2), 0);
+
+        Assert.All([Update(), Update(), Update()], Assert.Null);
+        search.OnReply(later with { Value = null });
+        Assert.All([Update(), Update(), Update()], Assert.Null);
+        Assert.Same(slow, search.Awaited);
+        search.OnReply(later);
+        Assert.Same(later, Update());
+
+        RegisterCopy? Update() => search.Update(TimeSpan.FromHours(++hours).Ticks, [slow], [], fetch: true);
+    }
+
     private static RegisterCopy Tells(int node, Ballot ballot, long revision) =>
         new(LonelyEngine.Value.GetRegisterId(default), ballot, new Position(revision, 1), 0, default, null, LonelyEngine.Value) { From = Acceptor(node), Tag = 1 };
 
     private static RegisterCopy? Search(RegisterCopy own, RegisterCopy other)
     {
-        var search = new RegisterCopySearch(LonelyEngine.Lineage.Incarnation, 1, new SuccessionTiming(), own);
+        var search = new RegisterCopySearch(LonelyEngine.Lineage.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), own);
         AgreementPeer[] peers = [LonelyEngine.Here(2), LonelyEngine.Here(3)];
         Assert.Null(search.Update(0, peers, [], fetch: true));
         Assert.True(search.OnReply(other));

@@ -132,6 +132,12 @@ public sealed class SuccessorVotersTests
     {
         engine.Hears(Voter(0), Voter(1), LonelyEngine.Here(4, tells: seats));
         engine.Wait(80);
+        foreach (var (to, request) in engine.Outbox.Requests.Where(static item => item.Request is RegisterCopyRequest).ToList())
+        {
+            engine.Engine.OnReply(engine.Now, to, new RegisterCopy(default, default, Position.None, 0, default, null, null) { From = request.To, Tag = request.Tag });
+        }
+
+        engine.Wait(1);
         Assert.Contains(engine.Outbox.Requests, item => item.Request is Prepare prepare && prepare.Register == new RegisterId(Successors.Id, 0));
     }
 }

@@ -51,7 +51,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return;
         }
 
-        _pending[token] = new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks);
+        var mayMerge = token >= 0 && context.Guard.MayMerge; // the engine's own joins, as through the address of a dead member, have negative tokens
+        _pending[token] = new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, mayMerge);
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
         JoinMessage.Write(
             ref writer,
@@ -63,7 +64,12 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Options.ApplicationVersion,
             CreateOwnStatement(),
             context.Options.Names);
-        context.Packets.SendFrame(ref writer, endpoint);
+        if (!mayMerge)
+        {
+            context.Guard.WriteMark(ref writer);
+        }
+
+        context.Packets.SendUnmarkedFrame(ref writer, endpoint);
     }
 
     public void OnTick()
@@ -101,14 +107,15 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     }
 
     /// <summary>Accepts or refuses a request to join, and replies with the result.</summary>
-    public void OnRequest(ReadOnlySpan<byte> body, in PacketHeader header, in PacketSource source)
+    public void OnRequest(ReadOnlySpan<byte> body, in PacketHeader header, in PacketSource source, bool hasOtherTable = false)
     {
         if (!source.IsStream || !JoinMessage.TryRead(body, out var request) || !request.TryReadStatement(header.Sender, out var statement))
         {
             return;
         }
 
-        var status = Decide(request, statement, header, out var knownGeneration, out var reason);
+        var (knownGeneration, reason) = (0UL, default(string));
+        var status = hasOtherTable ? JoinStatus.OtherTable : Decide(request, statement, header, out knownGeneration, out reason);
         if (status == JoinStatus.DuplicateId)
         {
             ReportIdentityConflict(statement);
@@ -137,7 +144,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     }
 
     /// <summary>Handles the reply to a request. Returns true when this node was accepted.</summary>
-    public bool OnReply(ReadOnlySpan<byte> body, in PacketHeader header)
+    public bool OnReply(ReadOnlySpan<byte> body, in PacketHeader header, bool hasOtherTable)
     {
         if (!JoinMessage.TryRead(body, out var reply))
         {
@@ -150,7 +157,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return false;
         }
 
-        var status = reply.Status;
+        var status = hasOtherTable && !pending.MayMerge ? JoinStatus.OtherTable : reply.Status;
         var reason = status == JoinStatus.VersionMismatch ? GetRefusalReason(reply) : status == JoinStatus.ClusterMismatch ? CompareNames(reply) : null;
         if (status == JoinStatus.Accepted && GetMismatchReason(reply, "the other node") is { } mismatch)
         {
@@ -256,7 +263,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         CreateOwnStatement().Write(ref writer);
         var since = default(FactsPosition);
         FactsMessage.Write(ref writer, context.Self, ref since);
-        context.Packets.SendFrame(ref writer, host);
+        context.Packets.SendUnmarkedFrame(ref writer, host); // both nodes have agreed to the join
     }
 
     /// <summary>
@@ -329,5 +336,5 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         context.Outbox.Events.Add(
             new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Subject = host, Reason = reason });
 
-    private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline);
+    private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline, bool MayMerge);
 }

@@ -1,0 +1,61 @@
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+
+namespace Gossip.Coordination;
+
+/// <summary>The place where this node keeps its votes on the lock store: a folder inside the table's data directory, or memory.</summary>
+internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings settings, Guid tableStoreId, CoordinationFormat format, SeededRandom random)
+{
+    private const string Name = "coordination";
+
+    /// <summary>The name of a marker file next to the folder. If the folder is deleted, the marker still shows that it once existed.</summary>
+    private const string MarkerFileName = "coordination.created";
+
+    public bool Exists => settings.DataDirectory is { } directory && Directory.Exists(Path.Combine(directory, Name));
+
+    /// <summary>Writes the entries of a state as a backup.</summary>
+    public static Task ExportAsync(CoordinationState state, string path, DateTimeOffset now) => BackupFiles.ReplaceAsync(path, async file =>
+    {
+        using var writer = new BackupWriter(file, CancellationToken.None);
+        StorePage[] pages = [new(state.Version, state.Clock, [.. state.List("")])];
+        return await writer.WriteAsync(pages.ToAsyncEnumerable(), prefix: "", now).ConfigureAwait(false);
+    });
+
+    /// <summary>
+    /// Opens the acceptor store. The first such store reuses the id of the node's acceptor store for the table, because the hidden table row names the first
+    /// voters by that id. A re-created store needs a new id, because it has lost the promises that the first store made.
+    /// </summary>
+    public async Task<IAcceptorStore> OpenAsync(CancellationToken cancellationToken)
+    {
+        if (settings.DataDirectory is not { } directory)
+        {
+            return new MemoryStore(tableStoreId);
+        }
+
+        var isFirst = !File.Exists(Path.Combine(directory, MarkerFileName));
+        var store = await (settings with { DamagePolicy = DamagePolicy.Replace }).OpenStoreAsync(
+            node,
+            NodeCoordination.Role,
+            Path.Combine(directory, Name),
+            isFirst ? tableStoreId : random.NextGuid(),
+            random.NextGuid(),
+            format,
+            cancellationToken).ConfigureAwait(false);
+        if (isFirst)
+        {
+            try
+            {
+                StoreDirectory.CreateMarkerFile(directory, MarkerFileName);
+            }
+            catch
+            {
+                await store.DisposeAsync().ConfigureAwait(false);
+                throw;
+            }
+        }
+
+        return store;
+    }
+}

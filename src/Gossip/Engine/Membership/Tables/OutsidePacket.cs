@@ -1,0 +1,28 @@
+using Gossip.Wire;
+
+namespace Gossip.Engine;
+
+/// <summary>The parts of a packet that decide whether it counts, if its sender is not a present member.</summary>
+/// <param name="Mark">The sender's table, or null if the packet names none.</param>
+/// <param name="Call">The packet's call, or null.</param>
+/// <param name="IsJoin">Whether the packet has a join request or reply.</param>
+internal readonly record struct OutsidePacket(TableMark? Mark, TableCall? Call, bool IsJoin)
+{
+    public static OutsidePacket Read(ReadOnlySpan<byte> body)
+    {
+        var packet = default(OutsidePacket);
+        var reader = new WireReader(body);
+        while (reader.Next())
+        {
+            packet = reader.Type != WireType.Bytes ? packet : (MessageKind)reader.Field switch
+            {
+                MessageKind.TableMark when TableMark.TryRead(reader.Bytes, out var mark) => packet with { Mark = mark },
+                MessageKind.TableCall when packet.Call is null && TableCall.TryRead(reader.Bytes, out var call) => packet with { Call = call },
+                MessageKind.JoinRequest or MessageKind.JoinReply => packet with { IsJoin = true },
+                _ => packet,
+            };
+        }
+
+        return packet;
+    }
+}

@@ -1,0 +1,30 @@
+using System.Globalization;
+using Gossip.Wire;
+
+namespace Gossip.Engine;
+
+/// <summary>Two groups of nodes that have the same cluster name, and each a table of its own.</summary>
+/// <param name="Own">The side of the node that reports this.</param>
+/// <param name="Other">The other side.</param>
+[WireMessage]
+internal sealed partial record TableRivalry([Field(1)] TableSide Own, [Field(2)] TableSide Other)
+{
+    /// <summary>The key under which a member that has met the other side announces this.</summary>
+    public const string FactKey = "table.rival";
+
+    public bool MustStop => Other.Outranks(Own);
+
+    public byte[] Encode() => WireEncoding.Encode(this, Write);
+
+    public string Describe(string register)
+    {
+        var (own, other) = ($"this node's side ({Describe(Own)})", $"the other side ({Describe(Other)})");
+        return $"Two groups of nodes have the same cluster name, and each has a {register} of its own. The two never merge. "
+            + $"Stop {(MustStop ? own : other)}, and keep {(MustStop ? other : own)}. "
+            + "What only the stopped side has is lost, so export its store first. Then start its nodes with empty data directories. "
+            + "If the groups are meant to be separate, give them different cluster names instead.";
+    }
+
+    private static string Describe(TableSide side) => string.Create(
+        CultureInfo.InvariantCulture, $"the node at {side.Address}{(side.Members > 1 ? $" and {side.Members - 1} more" : "")}");
+}

@@ -1,0 +1,50 @@
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Registers;
+
+/// <summary>
+/// Saves this node's copy of a register to a file before its store moves on to a successor. The copy can be newer than the one that the successor started
+/// from. A successor does not name its source, so every copy is saved.
+/// </summary>
+internal sealed class SupersededCopies(INodeContext node, RegisterRole role, DirectoryStore store)
+{
+    private readonly string _directory = store.Path;
+    private RegisterValue? _copy = store.Recovered?.CreateCheckpoint().Copy;
+
+    /// <summary>Must complete before the store writes a state.</summary>
+    /// <exception cref="TableStoreException">The file cannot be written.</exception>
+    public async ValueTask SaveBeforeAsync(CheckpointRecord next)
+    {
+        if (_copy is { } copy && !next.Lineage.IsNone && next.Lineage.Incarnation != copy.Lineage.Incarnation)
+        {
+            await SaveAsync(copy).ConfigureAwait(false);
+        }
+
+        _copy = next.Copy;
+    }
+
+    private async Task SaveAsync(RegisterValue copy)
+    {
+        var file = Path.Combine(_directory, $"superseded-{copy.Lineage.Incarnation:N}{role.Export.Extension}");
+        try
+        {
+            if (!File.Exists(file))
+            {
+                var writing = role.Export.WriteAsync(copy.State, file, node.TimeProvider.GetUtcNow());
+                await Strand.ResumeCall(writing, CancellationToken.None).ConfigureAwait(false);
+                AgreementLog.CopySetAside(node.Logger, role.Name, file);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw StoreDirectory.Unwritable(_directory, e);
+        }
+    }
+}
+
+/// <summary>Writes the state of a register in a form that an operator can use.</summary>
+/// <param name="Extension">The end of the file's name.</param>
+/// <param name="WriteAsync">Writes a state to a path, at a time. The file is durable and whole, or does not exist.</param>
+internal sealed record RegisterExport(string Extension, Func<IRegisterState, string, DateTimeOffset, Task> WriteAsync);
