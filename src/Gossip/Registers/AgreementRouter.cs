@@ -196,7 +196,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
 
         if (gated.To == self)
         {
-            pump.Post((engine, now) => engine.OnReply(now, self.Id, reply), runInline: true);
+            pump.Post((engine, now) => Handle(engine, now, self.Id, new AgreementMessage(self.Generation, reply)), runInline: true);
         }
         else
         {

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Coordination;
 
-/// <summary>Lists and watches of a node that does not vote, in virtual time.</summary>
+/// <summary>Lists and watches that a voter answers, in virtual time.</summary>
 [Slow]
 public sealed class NodeReadsTests
 {
@@ -34,6 +34,24 @@ public sealed class NodeReadsTests
         var error = await Assert.ThrowsAsync<CoordinationUnavailableException>(() => cluster.RunAsync(RestAsync(paused), Token));
         Assert.Contains("Read the list again", error.Message, StringComparison.Ordinal);
         Assert.Equal("p/99", (await cluster.RunAsync(reader.ListAsync("p/", Token), Token))[Count - 1].Key);
+    }
+
+    [Fact]
+    public async Task Voter_reads_a_further_page_of_its_own_snapshot()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a");
+        var (voter, reader) = (cluster["a"], await AddReaderAsync(cluster));
+        await cluster.RunAsync(Task.WhenAll(Enumerable.Range(10, Count).Select(i => reader.Store.SetAsync($"p/{i}", Value, Token))), Token);
+
+        // A voter's own first page names a snapshot only if it races with a write. That of another node always does.
+        var first = await ReadAsync(reader, new ReadQuestion(ReadKind.Entries, "p/"));
+        var second = await ReadAsync(voter, first.Next!);
+
+        Assert.Equal(voter.Id, first.Next!.Source);
+        Assert.Equal($"p/{10 + first.Entries.Length}", second.Entries[0].Key);
+
+        Task<ReadAnswer> ReadAsync(GossipNode node, ReadQuestion question) =>
+            cluster.RunAsync(node.Coordination.Host!.Reads.ReadAsync(question, Token).AsTask(), Token);
     }
 
     [Fact]
