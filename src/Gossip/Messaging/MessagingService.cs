@@ -42,7 +42,8 @@ internal sealed class MessagingService : INodeService
         var compression = new PayloadCompression(options);
         var formats = new PayloadFormats(types, compression);
         _announcer = new CompressionAnnouncer(host, compression);
-        _lanes = new LaneTable(host, Counters, _backgroundWork, options);
+        _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
+        _lanes = new LaneTable(host, _relay, Counters, _backgroundWork, options);
         _legacySender = new LegacySender(host, transmitter, Counters, options);
         _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
@@ -62,7 +63,6 @@ internal sealed class MessagingService : INodeService
         _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
-        _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
         MessagingMetrics.Register(host.Meter, this, Counters);
     }
 
@@ -163,6 +163,8 @@ internal sealed class MessagingService : INodeService
             ReportLost(packet, wasReturned: false);
         }
     }
+
+    private void OnRelayed(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection via) => _receiver.OnPacket(header, packet, via);
 
     /// <summary>Reports a packet as lost, after it could be neither delivered directly nor relayed by another member.</summary>
     private void ReportLost(ReadOnlySpan<byte> packet, bool wasReturned)

@@ -162,6 +162,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
     }
 
+    public bool IsReceivingFrom(in NodeEndpoint peer) => _inner.IsReceivingFrom(peer);
+
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) =>
         _inner.Disconnect(peer, keep, reason);
 

@@ -139,6 +139,11 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
+    /// <summary>See <see cref="ITransport.IsReceivingFrom"/>. Until its first frame is complete, only its IP address identifies a peer.</summary>
+    public bool IsReceivingFrom(NodeEndpoint peer) =>
+        Array.Exists(Snapshot(), one => (one.HasReceivedFrame || !one.Peer.IsNone ? one.Peer == peer : one.RemoteEndpoint.Address == peer.Address)
+            && one.IsReceiving);
+
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason)
     {
         foreach (var connection in Snapshot())

@@ -159,6 +159,9 @@ internal interface ITransport : IAsyncDisposable
     /// <summary>Queues a frame as <see cref="TrySendFrame"/> does, and waits while the queue is full.</summary>
     ValueTask SendFrameAsync(NodeEndpoint to, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken);
 
+    /// <summary>Whether a frame from a peer is arriving or being handled, so that its later frames have to wait although the link works.</summary>
+    bool IsReceivingFrom(in NodeEndpoint peer) => false;
+
     /// <summary>Sets the peer of an accepted connection, so that frames to <paramref name="peer"/> use it.</summary>
     void BindConnection(ITransportConnection connection, in NodeEndpoint peer);
 

@@ -135,6 +135,8 @@ internal sealed class SocketTransport : ITransport
         while (result == EnqueueResult.Closed);
     }
 
+    public bool IsReceivingFrom(in NodeEndpoint peer) => Table.IsReceivingFrom(peer);
+
     public void BindConnection(ITransportConnection connection, in NodeEndpoint peer) => Table.Bind((StreamConnection)connection, peer);
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) => Table.Disconnect(peer, keep, reason);

@@ -17,6 +17,9 @@ internal sealed class StreamConnection : ITransportConnection
     /// <summary>The timestamp of an event that has not happened.</summary>
     private const long Never = long.MinValue;
 
+    /// <summary>The longest gap in a frame that still counts as arriving. It allows for two retransmissions by TCP, after 200 and 400 ms.</summary>
+    private static readonly TimeSpan MaxReceiveGap = TimeSpan.FromMilliseconds(750);
+
     private readonly ConnectionTable _table;
     private readonly TransportOptions _options;
     private readonly TransportCounters _counters;
@@ -32,6 +35,7 @@ internal sealed class StreamConnection : ITransportConnection
     private bool _isHandlingFrame;
     private long _openedAt = Never;
     private long _lastActivityAt = Never;
+    private long _partReceivedAt = Never; // Never between frames
     private long _writingSince = Never;
     private long _shutDownAt = Never;
 
@@ -72,6 +76,12 @@ internal sealed class StreamConnection : ITransportConnection
 
     /// <summary>Whether the link has ever been established.</summary>
     public bool IsEstablished => Volatile.Read(ref _established);
+
+    public bool HasReceivedFrame => Volatile.Read(ref _hasReceivedFrame);
+
+    /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
+    public bool IsReceiving =>
+        Volatile.Read(ref _isHandlingFrame) || (Volatile.Read(ref _partReceivedAt) != Never && !HasExpired(ref _partReceivedAt, MaxReceiveGap));
 
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
     public bool IsOpen { get; set; } = true;
@@ -159,7 +169,7 @@ internal sealed class StreamConnection : ITransportConnection
         {
             Stop();
         }
-        else if (IsAccepted && !Volatile.Read(ref _hasReceivedFrame) && HasExpired(ref _openedAt, _options.FirstFrameTimeout))
+        else if (IsAccepted && !HasReceivedFrame && HasExpired(ref _openedAt, _options.FirstFrameTimeout))
         {
             Close(new TimeoutException($"The peer sent no complete frame within {_options.FirstFrameTimeout} after it connected."));
         }
@@ -230,6 +240,7 @@ internal sealed class StreamConnection : ITransportConnection
                 decoder.Advance(count);
                 _counters.FrameBytesIn.Add(count);
                 await DeliverAsync(decoder).ConfigureAwait(false);
+                Volatile.Write(ref _partReceivedAt, decoder.IsEmpty ? Never : _options.TimeProvider.GetTicks());
             }
         }
         catch (OperationCanceledException) when (_isStopped)

@@ -120,6 +120,11 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
     public bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet) =>
         to == Client && (Cluster.Nodes.Find(node => node.Self == to) is not { } client || _network.Send(this, client.LocalEndpoint, packet, isFrame: true));
 
+    /// <summary>The peer from which a frame is arriving slowly.</summary>
+    public NodeEndpoint SlowSender { get; set; }
+
+    public bool IsReceivingFrom(in NodeEndpoint peer) => peer == SlowSender;
+
     public void Start(ITransportSink sink)
     {
     }

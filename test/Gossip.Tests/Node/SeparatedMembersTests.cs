@@ -55,6 +55,33 @@ public sealed class SeparatedMembersTests
         Assert.Equal(0, far.Messages.Service.Counters.Received);
     }
 
+    [Fact]
+    public async Task Request_is_relayed_when_an_open_connection_falls_silent()
+    {
+        await using var links = new CuttableLinks();
+        await using var cluster = new LocalCluster();
+        var (near, middle, far) = (await AddAsync(), await AddAsync(), await AddAsync());
+        await cluster.FormedAsync();
+        far.Messages.HandleRequest(Type, static (context, _) => new(context.Payload));
+        await AskAsync("before");
+
+        links.Cut(near.Id, far.Id);
+
+        Assert.Equal("during", (await AskAsync("during")).ReadText());
+        Assert.True(middle.Messages.Service.Counters.Relayed > 0);
+
+        Task<MessagePayload> AskAsync(string text) =>
+            near.Messages.RequestAsync(far.Id, Type, MessagePayload.FromText(text), new RequestOptions { Timeout = Patient.Timeout }, Token).InTime();
+
+        async Task<GossipNode> AddAsync()
+        {
+            var relay = links.Add();
+            var node = await cluster.AddAsync(options => (options.TcpOnly, options.AdvertiseAddress) = (true, relay.Address));
+            relay.ForwardTo(node.Id, node.Runtime.Transport.LocalEndpoint.ToIPEndPoint());
+            return node;
+        }
+    }
+
     private static SendOptions Patient { get; } = new() { Timeout = TimeSpan.FromMinutes(1) };
 
     private static async Task<(GossipNode Near, GossipNode Middle, GossipNode Far)> DivideAsync(LocalCluster cluster, int? relayBytes = null)

@@ -11,6 +11,22 @@ public class StreamConnectionTests
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
 
     [Fact]
+    public async Task Incomplete_frame_counts_as_arriving_until_its_bytes_stop()
+    {
+        var clock = new Messaging.TestClock();
+        await using var node = LoopbackNode.Start(options => options with { TimeProvider = clock });
+        using var sender = await node.ConnectStrangerAsync();
+        Assert.False(node.Transport.IsReceivingFrom(LoopbackNode.AnyPort));
+
+        await sender.SendAsync(new byte[] { 9, 0, 0, 0, 1 }, TestContext.Current.CancellationToken);
+        await Awaiting.UntilAsync(() => node.Transport.IsReceivingFrom(LoopbackNode.AnyPort));
+        Assert.False(node.Transport.IsReceivingFrom(NodeEndpoint.NotListening));
+        clock.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.False(node.Transport.IsReceivingFrom(LoopbackNode.AnyPort));
+    }
+
+    [Fact]
     public async Task Dial_to_a_closed_port_returns_frames_and_the_next_send_redials()
     {
         await using var node = Start();

@@ -92,6 +92,7 @@ public class WireDocumentTests
             ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
             ("JoinRequest", JoinBody(MessageKind.JoinRequest)),
             ("JoinReply", JoinBody(MessageKind.JoinReply)),
+            ("Packet", WireEncoding.Encode(new LaneHeader { Lane = 1, Probe = PathProbe.Challenge }, static (ref WireWriter writer, LaneHeader header) => header.Write(ref writer))),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             ("HandOverRequest", WireEncoding.Encode(new HandOverRequest("a", node, 1, node), HandOverRequest.Write)),
             .. Messaging.ClientFanOutTests.Samples(),

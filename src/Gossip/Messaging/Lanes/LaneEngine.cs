@@ -26,6 +26,7 @@ internal sealed class LaneEngine
     private readonly SendWindow _window = new();
     private readonly LaneBackoff _backoff;
     private readonly AckRequests _ackRequests;
+    private readonly StallDetector _stall;
     private readonly byte[] _headers = new byte[LaneFrame.HeaderRoom];
     private Answer? _closeReason;
     private long _lastUsedAt;
@@ -38,6 +39,7 @@ internal sealed class LaneEngine
         _in = new IncomingLane(Outbox);
         _backoff = new LaneBackoff(Outbox);
         _ackRequests = new AckRequests(Outbox);
+        _stall = new StallDetector(Outbox);
         Calls = new LaneCalls(context, _out, _window, Outbox);
         Answers = new AnswerBatch(_out, Outbox);
     }
@@ -59,6 +61,12 @@ internal sealed class LaneEngine
 
     /// <inheritdoc cref="OutgoingLane.UnsentCalls"/>
     public int UnsentCalls => _out.UnsentCalls;
+
+    /// <summary>Whether the other node has not acknowledged any further packet for a while. Can be read without the host's lock.</summary>
+    public bool IsStalled => _stall.IsStalled;
+
+    /// <summary>Whether the latest transmission failed. Can be read without the host's lock.</summary>
+    public bool HasFailures => _backoff.Failures > 0;
 
     private bool IsClosed => _closeReason is not null;
 
@@ -234,11 +242,16 @@ internal sealed class LaneEngine
         }
 
         var stamp = frame?.Stamp ?? _out.NextStamp();
-        var headers = WriteHeaders(header, frame, stamp);
+        var headers = WriteHeaders(_headers, header, frame, stamp, _ackRequests.MustAsk);
         packet = new LanePacket(frame?.Pack(headers.Span) ?? headers, frame, stamp);
         if (frame?.Attempts > 1)
         {
             _context.Counters.CountRetry();
+        }
+
+        if (frame is not null || _ackRequests.MustAsk)
+        {
+            _stall.OnSent(stamp, now);
         }
 
         _in.OnAcknowledgementSent();
@@ -246,8 +259,9 @@ internal sealed class LaneEngine
         return true;
     }
 
-    /// <summary>Writes a request for an acknowledgement. It has no frame and no stamp (transmission number), so its failure has no effect.</summary>
-    public ReadOnlyMemory<byte> WriteProbe(in PacketHeader header) => WriteHeaders(header, frame: null, stamp: 0);
+    /// <summary>Writes a probe. It has no frame and no stamp (transmission number), so it may fail, or overtake frames, without any effect.</summary>
+    public byte[] WriteProbe(in PacketHeader header, PathProbe probe, bool isAckRequested) =>
+        WriteHeaders(new byte[LaneFrame.HeaderRoom], header, frame: null, stamp: 0, isAckRequested, probe).ToArray();
 
     /// <summary>Returns true when the host must take more packets. Otherwise the engine asks again when it has some.</summary>
     public bool EndTransmission(long now) => _isTransmitting = HasWork(now);
@@ -280,6 +294,16 @@ internal sealed class LaneEngine
         RequestTransmission(LaneUrgency.Deferred, now);
     }
 
+    /// <summary>Handles the move to a path that works. The answer to a request for an acknowledgement shows which frames the former path has lost.</summary>
+    public void OnPathChanged(long now)
+    {
+        _stall.Restart(now);
+        _backoff.OnArrival();
+        _ackRequests.OnArrival();
+        _ackRequests.MustAsk = true;
+        RequestTransmission(LaneUrgency.Inline, now);
+    }
+
     /// <summary>Runs the due deadlines and delays. Returns true when the other node is silent, so that the host should try another connection.</summary>
     public bool OnTimer(LaneTime time)
     {
@@ -292,12 +316,14 @@ internal sealed class LaneEngine
         var now = time.Now;
         if (now >= Calls.EarliestDeadline)
         {
-            Calls.Expire(now, hasFailures: _backoff.Failures > 0);
+            Calls.Expire(now, HasFailures);
         }
 
         _in.OnTimer(now);
         Answers.OnTimer(now);
-        if (Calls.IsEmpty && !_out.HasAnswers)
+        var isAwaited = !Calls.IsEmpty || _out.HasAnswers;
+        _stall.OnTimer(now, isAwaited);
+        if (!isAwaited)
         {
             _out.Clear(); // no sender waits for the remaining messages
             if (_window.HasSpace)
@@ -348,6 +374,7 @@ internal sealed class LaneEngine
         }
 
         _window.OnAcknowledged(header);
+        _stall.OnAcknowledged(header.HighestStamp, now);
         _ackRequests.Stop();
         if (AwaitsAcknowledgement)
         {
@@ -381,10 +408,11 @@ internal sealed class LaneEngine
         }
     }
 
-    private ReadOnlyMemory<byte> WriteHeaders(in PacketHeader header, LaneFrame? frame, ulong stamp)
+    private ReadOnlyMemory<byte> WriteHeaders(
+        byte[] buffer, in PacketHeader header, LaneFrame? frame, ulong stamp, bool isAckRequested, PathProbe probe = PathProbe.None)
     {
-        header.Write(_headers);
-        var writer = new WireWriter(_headers.AsSpan(PacketHeader.Size));
+        header.Write(buffer);
+        var writer = new WireWriter(buffer.AsSpan(PacketHeader.Size));
         var lane = _in.Acknowledgement with
         {
             Target = _target,
@@ -395,10 +423,11 @@ internal sealed class LaneEngine
             Created = frame?.Created ?? 0,
             Skipped = frame?.Skipped ?? 0,
             IsEstablished = _out.IsEstablished,
-            IsAckRequested = _ackRequests.MustAsk || stamp == 0,
+            IsAckRequested = isAckRequested,
+            Probe = probe,
             Window = _context.Window > SendWindow.MinSize ? _context.Window : 0,
         };
         lane.Write(ref writer);
-        return _headers.AsMemory(0, PacketHeader.Size + writer.Position);
+        return buffer.AsMemory(0, PacketHeader.Size + writer.Position);
     }
 }

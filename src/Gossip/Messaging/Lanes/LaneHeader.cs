@@ -30,6 +30,7 @@ internal struct LaneHeader
     private const int FinishedField = 16;
     private const int WindowField = 17;
     private const int IsRefusalField = 18;
+    private const int ProbeField = 19;
 
     /// <summary>The number of the lane. A node gives each new lane a higher number, and a lane with a higher number replaces the previous lane.</summary>
     public ulong Lane;
@@ -78,6 +79,14 @@ internal struct LaneHeader
 
     private NodeId _target;
     private ulong _generation;
+    private int _probe;
+
+    /// <summary>The step of a packet that only tests a path.</summary>
+    public PathProbe Probe
+    {
+        readonly get => (PathProbe)_probe;
+        init => _probe = (int)value;
+    }
 
     /// <summary>The id and generation of the node that the packet is for.</summary>
     public NodeInstance Target
@@ -127,6 +136,7 @@ internal struct LaneHeader
         writer.Number(FinishedField, Finished);
         writer.Number(WindowField, Window);
         writer.Flag(IsRefusalField, IsRefusal);
+        writer.Number(ProbeField, _probe);
         writer.End(mark);
     }
 
@@ -181,6 +191,9 @@ internal struct LaneHeader
                 break;
             case IsRefusalField:
                 reader.Read(ref IsRefusal);
+                break;
+            case ProbeField:
+                reader.Read(ref _probe);
                 break;
             default:
                 break;

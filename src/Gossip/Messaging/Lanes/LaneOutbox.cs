@@ -31,6 +31,9 @@ internal struct LaneEffects
     /// <summary>Whether a call waits for a slot. The host calls <see cref="LaneEngine.StartWaiting"/> when one is free.</summary>
     public bool IsStarved;
 
+    /// <summary>Whether the host should probe other paths, because the lane is stalled.</summary>
+    public bool MustProbe;
+
     /// <summary>Asks the host to call <see cref="LaneEngine.TryTakePacket"/> until <see cref="LaneEngine.EndTransmission"/> returns false.</summary>
     public LaneUrgency Transmit;
 }

@@ -46,6 +46,16 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         return TrySend(connection: null, member, MessageKind.Relay, target, packet);
     }
 
+    /// <summary>Relays a probe. Unless the target answers through the same member, the next probe tries another one.</summary>
+    public void Probe(NodeInstance target, ReadOnlySpan<byte> packet)
+    {
+        if (bytesPerSecond > 0 && IsPresent(target) && ChooseRelay(host.View, target) is { } member)
+        {
+            _routes.TryRemove(target.Id, out _);
+            _ = TrySend(connection: null, member, MessageKind.Relay, target, packet);
+        }
+    }
+
     /// <summary>Handles a received relay packet. The packet is dropped unless its sender is a member. Even then, its content is untrusted.</summary>
     public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {

@@ -122,5 +122,5 @@ public class LanePeerTests
     }
 
     private static LaneTable TableOf(TestNode node, MessagingOptions? options = null) =>
-        new(node, new MessagingCounters(), new BackgroundWorkTracker(), options ?? new MessagingOptions());
+        new(node, new Relay(node, bytesPerSecond: 0, new(), null!, null!), new MessagingCounters(), new BackgroundWorkTracker(), options ?? new MessagingOptions());
 }

@@ -23,6 +23,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
     private readonly LaneTable _table;
     private readonly LaneEngine _lane;
     private readonly LaneRoute _route;
+    private readonly PathFinder _paths;
     private readonly LaneReader _reader;
     private readonly LaneSendPool _sends;
     private readonly ITimer _timer;
@@ -38,6 +39,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         Datagrams = new DatagramOutbox(table.Host, instance, table.Context.Counters);
         _lane = new LaneEngine(table.Context, instance);
         _route = new LaneRoute(table.Host, instance);
+        _paths = new PathFinder(table, instance, _lane, _route, _gate);
         _reader = new LaneReader(instance, _lane.Calls, _gate);
         _sends = new LaneSendPool(this);
         _timer = table.CreateTimer(static peer => ((LanePeer)peer!).OnTimer(), this);
@@ -171,6 +173,16 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         Apply(effects);
     }
 
+    /// <summary>Handles a packet that only tests the path on which it arrived.</summary>
+    public void OnProbe(PathProbe probe, ITransportConnection connection)
+    {
+        if (_paths.OnProbe(probe, connection))
+        {
+            using var turn = BeginTurn();
+            _lane.OnPathChanged(_table.Now);
+        }
+    }
+
     /// <summary>Blocks until the packet that is being handled, if any, is finished.</summary>
     public void WaitForReader()
     {
@@ -249,7 +261,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         _timerDueAt = long.MaxValue;
         if (_lane.OnTimer(ReadTime()))
         {
-            _route.ForgetConnections();
+            _route.SwitchTo(null);
         }
     }
 
@@ -290,7 +302,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
             try
             {
                 isQueued = _route.TryQueue(packet.Bytes.Span);
-                ProbeDirectPath(header);
+                _paths.OnPacketSent();
             }
             catch (Exception error)
             {
@@ -329,18 +341,15 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         }
     }
 
-    /// <summary>Asks for an acknowledgement over a direct connection, while packets go through a relay. A response shows that the direct path works.</summary>
-    private void ProbeDirectPath(in PacketHeader header)
+    private void ProbeOtherPaths()
     {
-        if (_route.IsRelayed && _route.TryBeginDirectProbe(_table.Now))
+        try
         {
-            ReadOnlyMemory<byte> probe;
-            lock (_gate)
-            {
-                probe = _lane.WriteProbe(header);
-            }
-
-            _ = _route.TryQueueForMember(probe.Span);
+            _paths.OnStalled();
+        }
+        catch (Exception error)
+        {
+            _table.Host.Logger.TransmissionFailed(Instance, error); // not rethrown: this is the thread of a timer
         }
     }
 
@@ -358,6 +367,11 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         if (effects.Transmit != LaneUrgency.None)
         {
             Transmit(effects.Transmit);
+        }
+
+        if (effects.MustProbe)
+        {
+            ProbeOtherPaths();
         }
 
         if (effects.FreedSlots > 0 || effects.IsStarved)

@@ -10,16 +10,13 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class LaneRoute(INodeContext host, NodeInstance target)
 {
-    /// <summary>The interval at which a direct connection is tried while packets go through a relay.</summary>
-    private static readonly TimeSpan DirectProbeInterval = TimeSpan.FromSeconds(10);
-
     private ITransportConnection? _current; // used for as long as it works, because packets on different connections can be reordered
+    private RelayedConnection? _detour; // chosen by a probe; direct packets do not end it, because only their direction may work
     private ITransportConnection? _inbound; // the connection on which the other node's latest packet arrived
     private ITransportConnection? _connectionToFlush;
     private NodeEndpoint _endpointToFlush;
-    private long _directProbeAt = long.MinValue;
 
-    public bool IsRelayed => _current is RelayedConnection;
+    public bool IsRelayed => _detour is not null || _current is RelayedConnection;
 
     public bool Uses(ITransportConnection connection) => _current == connection || _inbound == connection;
 
@@ -32,21 +29,26 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
         }
     }
 
-    public void StopRelaying() => _current = IsRelayed ? null : _current;
+    public void StopRelaying() => _current = _current is RelayedConnection ? null : _current;
 
     public void ForgetConnections() => _current = _inbound = null;
 
-    /// <summary>Whether it is time to try the direct path again. Returns true once per interval.</summary>
-    public bool TryBeginDirectProbe(long now)
-    {
-        var isDue = now >= _directProbeAt;
-        _directProbeAt = isDue ? now + DirectProbeInterval.Ticks : _directProbeAt;
-        return isDue;
-    }
+    /// <summary>Moves to a path that a probe has proved, or with null, gives up all known paths.</summary>
+    public void SwitchTo(ITransportConnection? connection) => (_detour, _current, _inbound) = (connection as RelayedConnection, connection, connection);
 
     /// <summary>Queues a packet on the current connection. If there is none, the transport dials the node, or another member relays the packet.</summary>
     public bool TryQueue(ReadOnlySpan<byte> packet)
     {
+        if (_detour is { } detour)
+        {
+            if (TryQueue(detour, packet))
+            {
+                return true;
+            }
+
+            _detour = null;
+        }
+
         if (_current is { } current && TryQueue(current, packet))
         {
             return true;
@@ -63,7 +65,7 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
     }
 
     /// <summary>Queues a packet for the member's endpoint. Returns null when the other node is not in the cluster view.</summary>
-    public bool? TryQueueForMember(ReadOnlySpan<byte> packet)
+    private bool? TryQueueForMember(ReadOnlySpan<byte> packet)
     {
         if (host.View.Find(target.Id) is not { } member)
         {

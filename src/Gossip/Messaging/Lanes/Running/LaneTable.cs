@@ -10,7 +10,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and shares the slots for calls among them. Thread-safe.
 /// </summary>
-internal sealed class LaneTable(INodeContext host, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
+internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
@@ -26,6 +26,8 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     private TaskCompletionSource? _idle;
 
     public INodeContext Host => host;
+
+    public Relay Relay => relay;
 
     public LaneContext Context { get; } = new(options, counters);
 
@@ -71,7 +73,14 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         }
         else if (!origin.IsSenderGone && GetOrCreateSenderPeer(origin.Sender) is { } peer)
         {
-            peer.OnPacket(lane, origin with { Answers = peer }, messages, intake);
+            if (lane.Probe == PathProbe.None)
+            {
+                peer.OnPacket(lane, origin with { Answers = peer }, messages, intake);
+            }
+            else
+            {
+                peer.OnProbe(lane.Probe, origin.Connection);
+            }
         }
         else
         {

@@ -1,0 +1,53 @@
+namespace Gossip.Messaging;
+
+/// <summary>
+/// Notices that the other node acknowledges no further packet. Its own packets prove nothing, because they still arrive if only one direction is cut.
+/// </summary>
+internal sealed class StallDetector(LaneOutbox outbox)
+{
+    /// <summary>Long enough for an answer to the first of the <see cref="AckRequests"/>, and short enough for two probes in three seconds.</summary>
+    private const long IntervalTicks = TimeSpan.TicksPerSecond;
+
+    private ulong _awaitedStamp;
+    private ulong _acknowledgedStamp;
+    private long _probeAt = long.MaxValue;
+
+    public bool IsStalled { get; private set; }
+
+    /// <summary>Records a packet that the other node must acknowledge.</summary>
+    public void OnSent(ulong stamp, long now)
+    {
+        _awaitedStamp = stamp;
+        if (_probeAt == long.MaxValue)
+        {
+            outbox.WakeBy(_probeAt = now + IntervalTicks);
+        }
+    }
+
+    public void OnAcknowledged(ulong highestStamp, long now)
+    {
+        if (highestStamp > _acknowledgedStamp)
+        {
+            _acknowledgedStamp = highestStamp;
+            Restart(now);
+        }
+    }
+
+    public void Restart(long now)
+    {
+        IsStalled = false;
+        outbox.WakeBy(_probeAt = _awaitedStamp > _acknowledgedStamp ? now + IntervalTicks : long.MaxValue);
+    }
+
+    /// <summary>Asks for a probe if one is due. One is sent even if no call waits any more, or calls with short timeouts would never find a path.</summary>
+    public void OnTimer(long now, bool isAwaited)
+    {
+        if (now >= _probeAt)
+        {
+            IsStalled = outbox.Effects.MustProbe = true;
+            _probeAt = isAwaited ? now + IntervalTicks : long.MaxValue;
+        }
+
+        outbox.WakeBy(_probeAt);
+    }
+}
