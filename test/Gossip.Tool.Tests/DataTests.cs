@@ -98,27 +98,21 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var (handled, raw, labelled) = (new Pipe(), new Pipe(), new Pipe());
         ToolRun[] runs =
         [
+            cluster.Start(handled, "handle", "301", "--tag", "bytes", "--count", "1"),
             cluster.Start(raw, "subscribe", "bytes", "--count", "2", "--raw", "--timeout", "1m"),
             cluster.Start(labelled, "subscribe", "bytes", "--count", "2", "--timeout", "1m"),
         ];
         await Task.WhenAll(runs.Select(static run => run.HintsAsync("Ctrl+C ends it")));
+        await cluster.First.WaitForViewAsync(static view => view.WithTag("bytes").Any(), Token).InTime();
 
+        await PipeAsync(AllBytes, "send", "301", "-", "--tag", "bytes", "--timeout", "1m");
         await PipeAsync(AllBytes, "publish", "bytes", "-", "--timeout", "1m");
         await cluster.First.Topics.PublishAsync("bytes", 128, MessagePayload.FromText("a\tb"), cancellationToken: Token);
 
         Assert.All(await Task.WhenAll(runs.Select(static run => run.EndAsync())), static result => Assert.Equal(ExitCode.Success, result.ExitCode));
+        Assert.Equal(AllBytes, handled.Written);
         Assert.Equal([.. AllBytes, .. "a\tb"u8], raw.Written);
         Assert.EndsWith($"{cluster.First.View.Local.Name}  bytes  a\tb{Environment.NewLine}", Encoding.UTF8.GetString(labelled.Written), StringComparison.Ordinal);
-
-        // Only now: `handle` is a member. A client that subscribed through it would miss publications when it leaves.
-        var handle = cluster.Start(handled, "handle", "301", "--tag", "bytes", "--count", "1");
-        await handle.HintsAsync("Ctrl+C ends it");
-        await cluster.First.WaitForViewAsync(static view => view.WithTag("bytes").Any(), Token).InTime();
-
-        await PipeAsync(AllBytes, "send", "301", "-", "--tag", "bytes", "--timeout", "1m");
-
-        Assert.Equal(ExitCode.Success, (await handle.EndAsync()).ExitCode);
-        Assert.Equal(AllBytes, handled.Written);
     }
 
     [Fact]

@@ -100,6 +100,9 @@ internal sealed class MessagingService : INodeService
     /// <summary>The number of other nodes for which this node keeps send state, such as sequence numbers.</summary>
     public int KnownPeers => _lanes.KnownPeers + _legacySender.KnownPeers + _numbers.Count;
 
+    /// <summary>The connected clients that have exchanged reliable messages or requests with this node.</summary>
+    public IEnumerable<NodeId> ClientPeers => _lanes.Peers.Where(id => _host.View.Find(id) is null && _host.Clients.Find(id) is not null);
+
     /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
     public long PartBytes => _parts.Bytes;
 

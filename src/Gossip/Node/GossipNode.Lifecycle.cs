@@ -22,6 +22,9 @@ public sealed partial class GossipNode
     /// <summary>The fraction of the stop timeout that work with a lock has for ending. It includes <see cref="DrainShare"/>.</summary>
     private const double LockShare = 0.9;
 
+    /// <summary>The fraction of the stop timeout in which the node's clients move their subscriptions. It is part of <see cref="DrainShare"/>.</summary>
+    private const double ClientShare = 0.3;
+
     /// <summary>
     /// Creates a node without starting it, so that handlers can be added before the first message arrives. To start it, call
     /// <see cref="StartAsync(CancellationToken)"/>.
@@ -115,6 +118,7 @@ public sealed partial class GossipNode
             using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
             using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, Time);
             using var handover = CancellationTokenSource.CreateLinkedTokenSource(wait.Token, stopTimeout.Token);
+            await Topics.Handover.RunAsync(_options.StopTimeout * ClientShare, handover.Token).ConfigureAwait(false);
             await Task.WhenAll(EndLockWorkAsync(Task.CompletedTask, handover.Token), HandOverAsync(runtime, handover.Token)).ConfigureAwait(false);
             await CloseLeaseAsync(handover.Token).ConfigureAwait(false);
             await runtime.LeaveAsync(wait.Token).ConfigureAwait(false);
@@ -287,6 +291,7 @@ public sealed partial class GossipNode
         {
             if (shouldLeave)
             {
+                await Topics.Handover.RunAsync(_options.StopTimeout * ClientShare, drain.Token).ConfigureAwait(false);
                 await runtime.AnnounceLeavingAsync().ConfigureAwait(false);
             }
 

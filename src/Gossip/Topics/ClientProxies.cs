@@ -27,6 +27,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, Proxy> _proxies = [];
+    private NodeInstance _closed; // a node that rejoins has another generation
     private int _subscriptionCount;
     private bool _isExpiryCheckRunning;
 
@@ -70,11 +71,34 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
         }
     }
 
+    /// <summary>Accepts no further clients, because the member stops. Returns the clients that have subscriptions here.</summary>
+    public NodeInstance[] Close()
+    {
+        lock (_gate)
+        {
+            _closed = host.Self;
+            return [.. _proxies.Where(pair => pair.Value.Count > 0 && IsConnected(pair.Key)).Select(static pair => pair.Key)];
+        }
+    }
+
+    public bool IsForwardingTo(NodeInstance client)
+    {
+        lock (_gate)
+        {
+            return _proxies.GetValueOrDefault(client)?.IsForwarding == true;
+        }
+    }
+
     private Proxy FindOrAdd(NodeInstance client)
     {
         if (!IsConnected(client) || host.View.Find(client.Id) is not null)
         {
             throw new AnswerException(Answer.Refused("the sender is not a client that is connected to this member"));
+        }
+
+        if (_closed == host.Self && _proxies.GetValueOrDefault(client) is not { Count: > 0 })
+        {
+            throw new AnswerException(Answer.Refused(Refusal.Stopping));
         }
 
         if (!_proxies.TryGetValue(client, out var proxy))
@@ -181,6 +205,8 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
         public long RenewedAt { get; set; }
 
+        public bool IsForwarding => _subscriptions.Values.Any(static subscription => subscription.Consumer.Unfinished > 0);
+
         protected override void OnAdding(in Interest interest)
         {
             var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
@@ -218,6 +244,7 @@ internal sealed class ForwardingConsumer : TopicConsumer
             context.Topic!, context.Type, context.Payload, GroupsOnly: group is not null, group is null ? [] : [new GroupRecipient(group, client.Id)])
         {
             Origin = context.Sender,
+            Number = context.PublicationNumber,
         };
         var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true };
         var result = await sender.SendAsync(

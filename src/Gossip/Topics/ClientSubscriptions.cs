@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Topics;
@@ -7,18 +8,22 @@ namespace Gossip.Topics;
 /// <summary>
 /// The client side of subscribing through a proxy. A client is not in the members' views, so it sends its subscriptions to one member, the proxy. The
 /// proxy subscribes on the client's behalf and forwards publications to it. The client renews its subscriptions periodically, and switches to another
-/// member if the proxy fails.
+/// member if the proxy fails or stops.
 /// </summary>
-internal sealed class ClientSubscriptions(INodeContext host, MessageSender sender, LocalSubscriptions local, CancellationToken stopped)
+internal sealed class ClientSubscriptions(INodeContext host, MessageSender sender, LocalSubscriptions local, ProxyIntake intake, CancellationToken stopped)
 {
     private static readonly TimeSpan RenewPeriod = ClientProxies.Lease / 5;
 
     /// <summary>The longest time that the withdrawal of all subscriptions may delay a shutdown.</summary>
     private static readonly TimeSpan WithdrawTimeout = TimeSpan.FromSeconds(1);
-    private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2) };
+    private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2), FailsFast = true };
+
+    /// <summary>How long a move waits for all members to confirm. After that it is enough that the successor has the subscriptions.</summary>
+    private static readonly TimeSpan MoveConfirmationTimeout = TimeSpan.FromSeconds(1);
 
     private readonly VersionWaiters _waiters = new(host.TimeProvider, stopped);
     private readonly HashSet<NodeId> _failedProxies = [];
+    private HashSet<NodeId> _successors = []; // the members that a stopping proxy has named, and that have not failed since
     private TaskCompletionSource _changed = CreateSignal();
     private InterestRecipient? _proxy;
     private ulong _confirmedVersion;
@@ -57,10 +62,40 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     /// <summary>The last member that refused to be the proxy, and its reason, as text. Null if a member has accepted since then.</summary>
     public string? LastRefusal { get; private set; }
 
-    /// <summary>
-    /// Whether a member is the current proxy. The client accepts publications only from that member, because a previous proxy may still be forwarding them,
-    /// too.
-    /// </summary>
+    /// <summary>Subscribes through another member, because the proxy stops. Replies with that member, or with none if all have refused.</summary>
+    public async ValueTask<MessagePayload> OnMoveAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        var (successors, startedAt) = (MemberList.ReadOrRefuse(context), host.TimeProvider.GetTicks());
+        lock (Gate)
+        {
+            if (!_isRunning || _isWithdrawing || !IsProxy(context.Sender))
+            {
+                return MessagePayload.Empty;
+            }
+
+            intake.BeginMove(context.Sender);
+            (_successors, _confirmedVersion) = ([.. successors.Where(id => !intake.IsFormer(host.View.Find(id)?.Instance ?? default))], 0);
+            Volatile.Write(ref _proxy, null);
+        }
+
+        for (var version = Version; ;)
+        {
+            await AnnounceAsync(version, RetrySchedule.AfterFailure(1), cancellationToken).ConfigureAwait(false);
+            lock (Gate)
+            {
+                if (_confirmedVersion >= version || (_proxy?.Position.Version >= version && host.TimeProvider.Since(startedAt) >= MoveConfirmationTimeout))
+                {
+                    return MemberList.Encode([Proxy.Id]);
+                }
+
+                if (_successors.Count == 0)
+                {
+                    return MessagePayload.Empty;
+                }
+            }
+        }
+    }
+
     public bool IsProxy(NodeInstance member) => member == Proxy;
 
     /// <summary>Handles a change of the cluster view. If the proxy has left or died, another one is chosen.</summary>
@@ -158,11 +193,11 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         }
     }
 
+    private bool IsCandidate(ClusterMember member) => member is { IsLocal: false, State: MemberState.Alive } && !intake.IsFormer(member.Instance);
+
     private InterestRecipient? ChooseProxy()
     {
-        var candidates = host.View.Members
-            .Where(member => member is { IsLocal: false, State: MemberState.Alive } && !_failedProxies.Contains(member.Id))
-            .ToArray();
+        var candidates = host.View.Members.Where(member => IsCandidate(member) && !_failedProxies.Contains(member.Id)).ToArray();
         if (candidates.Length == 0)
         {
             _failedRounds += _failedProxies.Count > 0 ? 1 : 0;
@@ -188,6 +223,11 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
 
         lock (Gate)
         {
+            if (proxy != _proxy)
+            {
+                return TimeSpan.Zero; // a move has begun meanwhile
+            }
+
             if (page.IsChanges && answer.Outcome == SendOutcome.Refused)
             {
                 proxy.OnChangesRefused(); // the proxy may lack earlier changes
@@ -197,6 +237,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
             if (target != proxy.Node || InterestFormat.Read(answer) is not { } reply)
             {
                 _failedProxies.Add(proxy.Node.Id);
+                _successors.Remove(proxy.Node.Id);
                 LastRefusal = answer is { Outcome: SendOutcome.Refused, Error: { } reason } ? $"{proxy.Node} refused: {reason}" : LastRefusal;
                 host.Logger.ProxyLost(proxy.Node, answer.Outcome, answer.Error);
                 return RetryPause;

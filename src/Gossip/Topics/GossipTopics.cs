@@ -36,22 +36,36 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         (_host, _messages, _types, _options, _stopped) = (host, messages, messages.Types, options, messages.Stopped);
         _tracker = new InterestTracker(_host, messages.Sender, _stopped);
         _announcer = new InterestAnnouncer(_host, messages.Sender, _local, _stopped);
-        _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _stopped);
+        _delivery = new TopicDelivery(_host, messages, _local, sender => _clientSubscriptions!.IsProxy(sender));
+        _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _delivery.Forwarded, _stopped);
         _viewFollower = new ViewFollower(_host, Refresh, _stopped);
         var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
-        _delivery = new TopicDelivery(_host, messages, _local, sender => _host.SpreadsFacts || _clientSubscriptions.IsProxy(sender));
+        Handover = new ProxyHandover(_host, messages, proxies, _tracker);
         _publisher = new TopicPublisher(_host, messages.Sender, _local, _delivery, _tracker, Counters);
         _publications = new PublicationPath(_host, messages, _publisher, _tracker);
         _requestDelivery = new TopicRequestDelivery(_host, messages, _local);
         _requests = new TopicRequestPath(_host, messages, options, _publisher, _tracker, _requestDelivery, Counters);
         messages.Handlers.Add(TopicMessage.Interests, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: false)));
         messages.Handlers.Add(TopicMessage.InterestChanges, MessageVerb.Request, (context, _) => new(_tracker.OnPage(context, isChanges: true)));
-        messages.Handlers.Add(TopicMessage.GetInterests, MessageVerb.Request, (context, _) => new(_announcer.OnRequest(context)));
+        messages.Handlers.Add(TopicMessage.GetInterests, MessageVerb.Request, (context, _) =>
+        {
+            Handover.ThrowIfRedirected();
+            return new(_announcer.OnRequest(context));
+        });
         messages.Handlers.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: false));
         messages.Handlers.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: true));
+        messages.Handlers.Add(TopicMessage.MoveSubscriptions, MessageVerb.Request, _clientSubscriptions.OnMoveAsync);
+        messages.Handlers.Add(TopicMessage.Redirect, MessageVerb.Request, Handover.OnRedirectAsync);
+        messages.Handlers.Add(TopicMessage.ForwardingEnded, MessageVerb.Request, (context, _) =>
+        {
+            _delivery.Forwarded.EndMove(context.Sender);
+            return new(MessagePayload.Empty);
+        });
         messages.BeforeStop(_clientSubscriptions.WithdrawAllAsync); // a member needs no withdrawal, because gossip announces that it leaves
         Counters.Register(host.Meter, this, messages);
     }
+
+    internal ProxyHandover Handover { get; }
 
     internal TopicCounters Counters { get; } = new();
 

@@ -20,6 +20,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     private const int GroupRecipientField = 6;
     private const int OriginField = 7;
     private const int OriginGenerationField = 8;
+    private const int NumberField = 9;
     private const int GroupField = 1;
     private const int NodeField = 2;
 
@@ -31,6 +32,9 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
 
     /// <summary>The original publisher, if a member forwards the publication to a client. The default value if the sender is the publisher.</summary>
     public NodeInstance Origin { get; init; }
+
+    /// <summary>Rises with each publication of the publisher, so that a client recognizes copies from two proxies. 0 if there is none.</summary>
+    public ulong Number { get; init; }
 
     /// <summary>An upper bound for the encoded size, in bytes.</summary>
     public int SizeBound => MaxFraming + TopicLimits.MaxTopicBytes + Payload.Size + (GroupRecipients.Length * MaxGroupRecipientSize);
@@ -67,6 +71,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
             writer.End(mark);
         }
 
+        writer.Number(NumberField, Number);
         return writer.Position;
     }
 
@@ -81,7 +86,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         var (type, codec) = (0, 0);
         var groupsOnly = false;
         NodeId origin = default;
-        var originGeneration = 0UL;
+        var (originGeneration, number) = (0UL, 0UL);
         ReadOnlyMemory<byte> payload = default;
         List<GroupRecipient>? recipients = null;
         var reader = new WireReader(source.Span);
@@ -113,6 +118,9 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
                 case OriginGenerationField:
                     reader.Read(ref originGeneration);
                     break;
+                case NumberField:
+                    reader.Read(ref number);
+                    break;
                 case GroupRecipientField when !TryReadGroupRecipient(reader.Bytes, self, recipients ??= []):
                     return false;
                 default:
@@ -123,6 +131,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients?.ToArray() ?? [])
         {
             Origin = new NodeInstance(origin, originGeneration),
+            Number = number,
         };
         return !reader.Malformed
             && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max

@@ -16,20 +16,23 @@ internal sealed class TopicDelivery
     private readonly MessagingService _messages;
     private readonly HandlerQueue _queue;
     private readonly LocalSubscriptions _local;
-    private readonly Func<NodeInstance, bool> _isAcceptedSender;
     private readonly ResolutionCache<string, Matches> _matches = new(StringComparer.Ordinal);
     private string? _lastTopic; // most publications repeat it
     private long _lastOwnId;
     private uint _turn;
 
-    public TopicDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local, Func<NodeInstance, bool> isAcceptedSender)
+    public TopicDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local, Func<NodeInstance, bool> isProxy)
     {
-        (_host, _messages, _queue, _local, _isAcceptedSender) = (host, messages, messages.Queue, local, isAcceptedSender);
+        (_host, _messages, _queue, _local) = (host, messages, messages.Queue, local);
+        Forwarded = new ProxyIntake(host, isProxy, DeliverOrAnswer, messages.Stopped);
 
         // The ordering makes publications in the format of version 0.1 wait for earlier ones, before they are routed.
         var entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnMessage };
         messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, entry);
     }
+
+    /// <summary>The way in for the publications to a client.</summary>
+    public ProxyIntake Forwarded { get; }
 
     /// <summary>Delivers a publication of this node. With best-effort delivery, the task completes as soon as the publication is queued.</summary>
     public async Task<Answer> DeliverOwnAsync(Publication publication, SendOptions options, CancellationToken cancellationToken)
@@ -66,13 +69,26 @@ internal sealed class TopicDelivery
 
     private void OnMessage(in RoutedMessage message, in MessagePayload payload)
     {
-        if ((Read(message, payload, out var publication) ?? Deliver(message, publication)) is { } answer)
+        var refusal = Read(payload, out var publication);
+        if (refusal is null && !_host.SpreadsFacts)
+        {
+            Forwarded.OnPublication(message, publication);
+        }
+        else
+        {
+            DeliverOrAnswer(message, publication, refusal);
+        }
+    }
+
+    private void DeliverOrAnswer(in RoutedMessage message, in Publication publication, Answer? given)
+    {
+        if ((given ?? Deliver(message, publication)) is { } answer)
         {
             _queue.Reject(message.Sender, message.Id, message.Arrival, answer);
         }
     }
 
-    private Answer? Read(in RoutedMessage message, in MessagePayload payload, out Publication publication)
+    private Answer? Read(in MessagePayload payload, out Publication publication)
     {
         publication = default;
         if (payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out publication, _lastTopic))
@@ -81,9 +97,7 @@ internal sealed class TopicDelivery
         }
 
         _lastTopic = publication.Topic;
-        return !_messages.Types.IsKnownCodec((int)publication.Payload.Kind) ? Answer.Refused(Refusal.UnknownCodec((int)publication.Payload.Kind))
-            : !_isAcceptedSender(message.Sender) ? new Answer(SendOutcome.NoHandler, "this client subscribes through another member")
-            : null;
+        return !_messages.Types.IsKnownCodec((int)publication.Payload.Kind) ? Answer.Refused(Refusal.UnknownCodec((int)publication.Payload.Kind)) : null;
     }
 
     /// <summary>Queues a publication. If no subscription gets it, returns the reason, and leaves the answer to the caller.</summary>
@@ -101,6 +115,7 @@ internal sealed class TopicDelivery
             Headers = message.Headers,
             Payload = publication.Payload,
             Topic = publication.Topic,
+            PublicationNumber = publication.Number,
         };
         var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
         return (ungrouped, groups) switch

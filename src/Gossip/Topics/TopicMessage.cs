@@ -33,4 +33,13 @@ internal static class TopicMessage
     /// the same as for <see cref="ClientInterests"/>. Only nodes with <see cref="Engine.NodeFeatures.InterestChanges"/> understand this request.
     /// </summary>
     public const int ClientInterestChanges = 21;
+
+    /// <summary>A stopping proxy's request to a client, with the other members. The reply names the one through which the client subscribes now.</summary>
+    public const int MoveSubscriptions = 22;
+
+    /// <summary>A stopping proxy's request to a publisher, with its successors. Also the empty message that follows the last publication to it.</summary>
+    public const int Redirect = 23;
+
+    /// <summary>A stopping proxy's empty request to a client, after its last publication.</summary>
+    public const int ForwardingEnded = 25;
 }

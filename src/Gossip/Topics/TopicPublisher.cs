@@ -15,6 +15,7 @@ internal sealed class TopicPublisher(
     INodeContext host, MessageSender sender, LocalSubscriptions local, TopicDelivery delivery, InterestTracker tracker, TopicCounters counters)
 {
     private readonly ResolutionCache<string, TopicRoute> _routes = new(StringComparer.Ordinal);
+    private ulong _lastNumber;
 
     /// <summary>Gets the subscribers of a topic. They are looked up once for each change of the view or of a subscription.</summary>
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
@@ -44,7 +45,11 @@ internal sealed class TopicPublisher(
         var publication = new Publication(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []);
         if (publication.SizeBound > MessageLimits.MaxPayloadSize - Publication.MaxGroupRecipientSize)
         {
-            ThrowIfTooLarge(route, publication);
+            ThrowIfTooLarge(route, publication); // a number would lower the limit of the payload
+        }
+        else
+        {
+            publication = publication with { Number = Interlocked.Increment(ref _lastNumber) };
         }
 
         counters.CountPublished();

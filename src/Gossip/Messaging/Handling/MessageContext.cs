@@ -54,6 +54,9 @@ public sealed class MessageContext
     /// <summary>The content.</summary>
     public required MessagePayload Payload { get; init; }
 
+    /// <summary>The number that the publisher gave a publication, or 0.</summary>
+    internal ulong PublicationNumber { get; init; }
+
     /// <summary>The size of the encoded content in bytes.</summary>
     public int Size => Payload.Size;
 

@@ -25,6 +25,8 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
     private readonly KnownInterests _known = new();
     private readonly Dictionary<NodeInstance, TaskCompletionSource> _fetching = [];
     private readonly SemaphoreSlim _slots = new(MaxConcurrentFetches, MaxConcurrentFetches);
+    private readonly HashSet<NodeInstance> _replaced = []; // stopping members that take no more publications
+    private readonly HashSet<NodeInstance> _answered = []; // the members whose latest fetch succeeded
     private long _fetchedPages;
     private volatile bool _hasCaughtUp;
 
@@ -100,12 +102,44 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         }
     }
 
+    /// <summary>Fetches the latest subscriptions of a stopping member's successors, and then forgets those of that member.</summary>
+    public async Task ReplaceAsync(NodeInstance stopping, NodeId[] successors, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(successors.Where(id => id != host.Self.Id).Select(FetchLatestAsync)).ConfigureAwait(false);
+        lock (_gate)
+        {
+            _replaced.Add(stopping);
+        }
+
+        Refresh();
+
+        async Task FetchLatestAsync(NodeId id)
+        {
+            // The view may still lack a successor that has just joined.
+            while (host.View.Find(id) is not { IsPresent: true, State: not MemberState.Joining } member
+                || !(await TryFetchAllAsync(member.Instance, () => !cancellationToken.IsCancellationRequested).ConfigureAwait(false) || IsGone(member)))
+            {
+                await Task.Delay(RetrySchedule.AfterFailure(1), host.TimeProvider, cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        bool IsGone(ClusterMember member)
+        {
+            lock (_gate)
+            {
+                return !IsMember(member.Instance);
+            }
+        }
+    }
+
     /// <summary>Forgets the members that have left the view, and starts to fetch from those with a later version.</summary>
     public void Refresh()
     {
         List<NodeInstance> toFetch = [];
         lock (_gate)
         {
+            _replaced.RemoveWhere(instance => !IsPresent(instance));
+            _answered.RemoveWhere(instance => !IsMember(instance));
             _known.RetainOnly(IsMember);
             foreach (var member in host.View.Members)
             {
@@ -127,12 +161,13 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         var started = host.TimeProvider.GetTicks();
         Refresh();
         Task[] running;
-        NodeInstance[] others;
+        NodeInstance[] others, asked;
         lock (_gate)
         {
             running = [.. _fetching.Values.Select(static fetching => fetching.Task)];
             others = [.. host.View.Members.Select(static member => member.Instance)
                 .Where(member => IsMember(member) && !_fetching.ContainsKey(member) && _known.PositionOf(member).Version == 0)];
+            asked = [.. others, .. _fetching.Keys];
         }
 
         // Gossip about a new subscription may not have reached this node yet, so members with no known subscriptions are asked, too.
@@ -146,6 +181,15 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
             (left, pages) = (maxWait - host.TimeProvider.Since(started), fetched);
         }
 
+        lock (_gate)
+        {
+            // A member that has not answered may have stopped, and handed its clients over to one that had answered before.
+            others = _hasCaughtUp || _answered.IsSupersetOf(asked) ? [] : [.. _answered];
+        }
+
+        var again = Task.WhenAll(others.Select(FetchUnannouncedAsync));
+        await again.WaitAsync(new TimeSpan(Math.Clamp(left.Ticks, 0, Options.Timeout.Ticks)), host.TimeProvider, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _hasCaughtUp = true;
     }
 
@@ -160,7 +204,7 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
                     await Task.Delay(RetrySchedule.AfterFailure(attempt - 1), host.TimeProvider, stopped).ConfigureAwait(false);
                 }
 
-                if (await TryFetchPageAsync(instance).ConfigureAwait(false))
+                if (await TryFetchPageAsync(instance).ConfigureAwait(false) == true)
                 {
                     attempt = 0; // resets the backoff, so that the next page is fetched at once
                 }
@@ -180,16 +224,22 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         }
     }
 
-    private async Task FetchUnannouncedAsync(NodeInstance instance)
+    private Task FetchUnannouncedAsync(NodeInstance instance) => TryFetchAllAsync(instance, () => !_hasCaughtUp);
+
+    /// <summary>Fetches the changes that gossip has not announced yet. Returns false if a request fails, or if they are not needed any more.</summary>
+    private async Task<bool> TryFetchAllAsync(NodeInstance instance, Func<bool> isNeeded)
     {
-        for (var hasAdvanced = true; hasAdvanced && !_hasCaughtUp;)
+        bool? hasAdvanced = true;
+        while (hasAdvanced == true && isNeeded())
         {
             hasAdvanced = await TryFetchPageAsync(instance).ConfigureAwait(false);
         }
+
+        return hasAdvanced == false;
     }
 
-    /// <summary>Fetches the next page from a member. Returns false if that failed, or if this node's position is the same afterwards.</summary>
-    private async Task<bool> TryFetchPageAsync(NodeInstance instance)
+    /// <summary>Fetches the next page from a member. Returns whether this node's position has changed, or null if the request failed.</summary>
+    private async Task<bool?> TryFetchPageAsync(NodeInstance instance)
     {
         await _slots.WaitAsync(stopped).ConfigureAwait(false);
         try
@@ -198,6 +248,7 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
             lock (_gate)
             {
                 position = _known.PositionOf(instance);
+                _answered.Remove(instance);
             }
 
             var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.GetInterests, InterestFormat.Encode(0, position), Options, stopped)
@@ -205,7 +256,7 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
             if (target != instance || InterestFormat.Read(answer) is not { } page)
             {
                 host.Logger.FetchFailed(instance, target == instance ? answer.Outcome : SendOutcome.Left, answer.Error);
-                return false;
+                return null;
             }
 
             lock (_gate)
@@ -213,6 +264,7 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
                 if (IsMember(instance))
                 {
                     _known.Apply(instance, page);
+                    _answered.Add(instance);
                 }
 
                 if (_known.PositionOf(instance) == position)
@@ -258,10 +310,13 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
 
     private bool IsBehind(ClusterMember member) =>
         !member.IsLocal
+        && !_replaced.Contains(member.Instance)
         && member.State is MemberState.Alive or MemberState.Suspect
         && member.SystemFacts.TryGetValue(FactKey, out MetadataValue reported)
         && reported.TryGet(out ulong version)
         && version > _known.PositionOf(member.Instance).Version;
 
-    private bool IsMember(NodeInstance instance) => host.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
+    private bool IsMember(NodeInstance instance) => IsPresent(instance) && !_replaced.Contains(instance);
+
+    private bool IsPresent(NodeInstance instance) => host.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
 }

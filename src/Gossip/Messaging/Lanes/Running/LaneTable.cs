@@ -43,6 +43,8 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
 
     public int KnownPeers => _peers.Count;
 
+    public IEnumerable<NodeId> Peers => _peers.Keys.Order();
+
     /// <summary>
     /// Gets the peer for a recipient. Returns null when the recipient does not support lanes, or is a client that has not sent on a lane yet.
     /// </summary>

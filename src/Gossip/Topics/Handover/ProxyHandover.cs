@@ -1,0 +1,94 @@
+using Gossip.Messaging;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Topics;
+
+/// <summary>
+/// Hands the clients of a stopping member over to other members, the successors. First the clients subscribe there, then the publishers stop sending here,
+/// and then this member forwards the rest. So each publication takes at least one of the two ways, and <see cref="ProxyIntake"/> drops second copies.
+/// </summary>
+internal sealed class ProxyHandover(INodeContext host, MessagingService messages, ClientProxies proxies, InterestTracker tracker)
+{
+    /// <summary>The shares of the timeout at which the first two steps end. A silent node must leave the others time for the later steps.</summary>
+    private const double MoveShare = 0.6;
+
+    /// <inheritdoc cref="MoveShare"/>
+    private const double RedirectShare = 0.9;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+
+    private volatile object? _redirected; // the NodeInstance of this node, which has another one if it rejoins
+
+    private IEnumerable<NodeId> OtherMembers =>
+        host.View.Members.Where(static member => member is { IsLocal: false, State: MemberState.Alive }).Select(static member => member.Id);
+
+    /// <summary>Runs the handover. It must precede the announcement that the member leaves, which ends publications to it. Never throws.</summary>
+    public async Task RunAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var (clients, startedAt) = (proxies.Close(), host.TimeProvider.GetTicks());
+        if (clients.Length == 0 || !OtherMembers.Any())
+        {
+            return;
+        }
+
+        try
+        {
+            var moves = await Task.WhenAll(clients.Select(client => AskAsync(client.Id, TopicMessage.MoveSubscriptions, OtherMembers, MoveShare)))
+                .ConfigureAwait(false);
+            _redirected = host.Self;
+            var successors = moves.SelectMany(static move => move).ToHashSet();
+            await Task.WhenAll(OtherMembers.Concat(messages.ClientPeers).Select(node => AskAsync(node, TopicMessage.Redirect, successors, RedirectShare)))
+                .ConfigureAwait(false);
+            await Task.WhenAll(clients.Select(FinishAsync)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // The stop was cut short.
+        }
+
+        TimeSpan TimeLeft(double share) => (timeout * share) - host.TimeProvider.Since(startedAt);
+
+        async Task<NodeId[]> AskAsync(NodeId node, int type, IEnumerable<NodeId> members, double share)
+        {
+            var options = new RequestOptions { Timeout = new(Math.Clamp(TimeLeft(share).Ticks, 1, MessageLimits.DefaultTimeout.Ticks)), FailsFast = true };
+            var (_, answer) = await messages.Sender.RequestAsync(node, type, MemberList.Encode(members), options, cancellationToken).ConfigureAwait(false);
+            return MemberList.Read(answer.Reply) ?? [];
+        }
+
+        async Task FinishAsync(NodeInstance client)
+        {
+            while (proxies.IsForwardingTo(client))
+            {
+                if (TimeLeft(1) <= TimeSpan.Zero)
+                {
+                    return; // the drain forwards the rest
+                }
+
+                await Task.Delay(PollInterval, host.TimeProvider, cancellationToken).ConfigureAwait(false);
+            }
+
+            await AskAsync(client.Id, TopicMessage.ForwardingEnded, [], share: 1).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Refuses a publisher that comes too late to be redirected. It then asks the other members again.</summary>
+    public void ThrowIfRedirected()
+    {
+        if (host.Self.Equals(_redirected))
+        {
+            throw new AnswerException(Answer.Refused(Refusal.Stopping));
+        }
+    }
+
+    /// <summary>The publisher's part. It replies when the stopping member has received its last publication.</summary>
+    public async ValueTask<MessagePayload> OnRedirectAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        await tracker.ReplaceAsync(context.Sender, MemberList.ReadOrRefuse(context), cancellationToken).ConfigureAwait(false);
+
+        // A reply would overtake the publications that wait for the member's window. A message waits behind them.
+        await messages.Sender.SendAsync(Target.Node(context.Sender.Id), TopicMessage.Redirect, MessagePayload.Empty, SendOptions.Default, cancellationToken)
+            .ConfigureAwait(false);
+        return MessagePayload.Empty;
+    }
+}
