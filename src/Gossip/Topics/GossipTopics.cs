@@ -40,8 +40,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _delivery.Forwarded, _stopped);
         _viewFollower = new ViewFollower(_host, Refresh, _stopped);
         var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
-        Handover = new ProxyHandover(_host, messages, proxies, _tracker);
         _publisher = new TopicPublisher(_host, messages.Sender, _local, _delivery, _tracker, Counters);
+        Handover = new ProxyHandover(_host, messages, proxies, _tracker, _publisher.Readers);
         _publications = new PublicationPath(_host, messages, _publisher, _tracker);
         _requestDelivery = new TopicRequestDelivery(_host, messages, _local);
         _requests = new TopicRequestPath(_host, messages, options, _publisher, _tracker, _requestDelivery, Counters);

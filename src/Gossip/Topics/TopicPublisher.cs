@@ -17,6 +17,8 @@ internal sealed class TopicPublisher(
     private readonly ResolutionCache<string, TopicRoute> _routes = new(StringComparer.Ordinal);
     private ulong _lastNumber;
 
+    public RouteReaders Readers { get; } = new();
+
     /// <summary>Gets the subscribers of a topic. They are looked up once for each change of the view or of a subscription.</summary>
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
     public TopicRoute RouteOf(string topic)
@@ -41,7 +43,19 @@ internal sealed class TopicPublisher(
     /// <summary>Publishes a checked call. Its messages are queued when this method returns, so calls keep their order.</summary>
     public ValueTask<PublishResult> PublishAsync(in OutboundCall<SendOptions> call, CancellationToken cancellationToken)
     {
-        var route = RouteOf(call.Topic!);
+        var counter = Readers.Enter();
+        try
+        {
+            return PublishAsync(RouteOf(call.Topic!), call, cancellationToken);
+        }
+        finally
+        {
+            Readers.Exit(counter);
+        }
+    }
+
+    private ValueTask<PublishResult> PublishAsync(TopicRoute route, in OutboundCall<SendOptions> call, CancellationToken cancellationToken)
+    {
         var publication = new Publication(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []);
         if (publication.SizeBound > MessageLimits.MaxPayloadSize - Publication.MaxGroupRecipientSize)
         {

@@ -8,7 +8,7 @@ namespace Gossip.Topics;
 /// Hands the clients of a stopping member over to other members, the successors. First the clients subscribe there, then the publishers stop sending here,
 /// and then this member forwards the rest. So each publication takes at least one of the two ways, and <see cref="ProxyIntake"/> drops second copies.
 /// </summary>
-internal sealed class ProxyHandover(INodeContext host, MessagingService messages, ClientProxies proxies, InterestTracker tracker)
+internal sealed class ProxyHandover(INodeContext host, MessagingService messages, ClientProxies proxies, InterestTracker tracker, RouteReaders readers)
 {
     /// <summary>The shares of the timeout at which the first two steps end. A silent node must leave the others time for the later steps.</summary>
     private const double MoveShare = 0.6;
@@ -40,6 +40,7 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
             var successors = moves.SelectMany(static move => move).ToHashSet();
             await Task.WhenAll(OtherMembers.Concat(messages.ClientPeers).Select(node => AskAsync(node, TopicMessage.Redirect, successors, RedirectShare)))
                 .ConfigureAwait(false);
+            await readers.WaitAsync(host.TimeProvider, cancellationToken).ConfigureAwait(false);
             await Task.WhenAll(clients.Select(FinishAsync)).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
@@ -85,6 +86,7 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
     public async ValueTask<MessagePayload> OnRedirectAsync(MessageContext context, CancellationToken cancellationToken)
     {
         await tracker.ReplaceAsync(context.Sender, MemberList.ReadOrRefuse(context), cancellationToken).ConfigureAwait(false);
+        await readers.WaitAsync(host.TimeProvider, cancellationToken).ConfigureAwait(false);
 
         // A reply would overtake the publications that wait for the member's window. A message waits behind them.
         await messages.Sender.SendAsync(Target.Node(context.Sender.Id), TopicMessage.Redirect, MessagePayload.Empty, SendOptions.Default, cancellationToken)

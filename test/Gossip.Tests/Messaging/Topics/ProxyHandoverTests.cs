@@ -92,6 +92,20 @@ public sealed class ProxyHandoverTests
         Assert.Single(heard);
     }
 
+    [Fact]
+    public async Task Redirect_waits_for_a_thread_that_has_chosen_its_route()
+    {
+        var (cluster, readers) = (TestCluster.Of(1), new Gossip.Topics.RouteReaders());
+        var earlier = readers.Enter();
+
+        var waiting = readers.WaitAsync(cluster.Clock, Token);
+        await cluster.Run(Task.Delay(TimeSpan.FromMilliseconds(10), cluster.Clock, Token));
+
+        Assert.False(waiting.IsCompleted);
+        readers.Exit(earlier);
+        await cluster.Run(waiting);
+    }
+
     private static bool IsProxy(GossipNode member) => member.Topics.SubscriptionCount > 0;
 
     private static Task<GossipTestCluster> StartAsync(params string[] names) => GossipTestCluster.StartAsync(names, static options => options.Table = null, cancellationToken: Token);
