@@ -42,7 +42,8 @@ internal sealed class MessagingService : INodeService
         var compression = new PayloadCompression(options);
         var formats = new PayloadFormats(types, compression);
         _announcer = new CompressionAnnouncer(host, compression);
-        _lanes = new LaneTable(host, Counters, _backgroundWork, options);
+        _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
+        _lanes = new LaneTable(host, _relay, Counters, _backgroundWork, options);
         _legacySender = new LegacySender(host, transmitter, Counters, options);
         _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
@@ -62,7 +63,6 @@ internal sealed class MessagingService : INodeService
         _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
-        _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, _receiver.OnPacket, ReportLost);
         MessagingMetrics.Register(host.Meter, this, Counters);
     }
 
@@ -99,6 +99,9 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>The number of other nodes for which this node keeps send state, such as sequence numbers.</summary>
     public int KnownPeers => _lanes.KnownPeers + _legacySender.KnownPeers + _numbers.Count;
+
+    /// <summary>The connected clients that have exchanged reliable messages or requests with this node.</summary>
+    public IEnumerable<NodeId> ClientPeers => _lanes.Peers.Where(id => _host.View.Find(id) is null && _host.Clients.Find(id) is not null);
 
     /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
     public long PartBytes => _parts.Bytes;
@@ -163,6 +166,8 @@ internal sealed class MessagingService : INodeService
             ReportLost(packet, wasReturned: false);
         }
     }
+
+    private void OnRelayed(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection via) => _receiver.OnPacket(header, packet, via);
 
     /// <summary>Reports a packet as lost, after it could be neither delivered directly nor relayed by another member.</summary>
     private void ReportLost(ReadOnlySpan<byte> packet, bool wasReturned)

@@ -10,7 +10,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and shares the slots for calls among them. Thread-safe.
 /// </summary>
-internal sealed class LaneTable(INodeContext host, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
+internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
@@ -27,6 +27,8 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
 
     public INodeContext Host => host;
 
+    public Relay Relay => relay;
+
     public LaneContext Context { get; } = new(options, counters);
 
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
@@ -40,6 +42,8 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
     public int Count => _peers.Values.Sum(static peer => peer.Count);
 
     public int KnownPeers => _peers.Count;
+
+    public IEnumerable<NodeId> Peers => _peers.Keys.Order();
 
     /// <summary>
     /// Gets the peer for a recipient. Returns null when the recipient does not support lanes, or is a client that has not sent on a lane yet.
@@ -71,7 +75,14 @@ internal sealed class LaneTable(INodeContext host, MessagingCounters counters, B
         }
         else if (!origin.IsSenderGone && GetOrCreateSenderPeer(origin.Sender) is { } peer)
         {
-            peer.OnPacket(lane, origin with { Answers = peer }, messages, intake);
+            if (lane.Probe == PathProbe.None)
+            {
+                peer.OnPacket(lane, origin with { Answers = peer }, messages, intake);
+            }
+            else
+            {
+                peer.OnProbe(lane.Probe, origin.Connection);
+            }
         }
         else
         {
