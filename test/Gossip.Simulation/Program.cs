@@ -1,7 +1,6 @@
 using System.Globalization;
 using Gossip.Simulation;
 using Gossip.Simulation.Coordination;
-using Gossip.Simulation.Messages;
 using Gossip.Simulation.Registers;
 
 if (args is ["register" or "large", _, _, ..])
@@ -17,11 +16,6 @@ if (args is ["locks", _, _, ..])
 if (args is ["store", _, _, ..])
 {
     return CoordinationCommand.RunStore(args.AsSpan(1));
-}
-
-if (args is ["messages", _, _, ..])
-{
-    return await MessagingCampaign.RunAsync(args[1..]);
 }
 
 if (args is ["scale", _, ..])

@@ -65,7 +65,7 @@ internal sealed partial record AgreementNotice
     [Field(8, IsOptional = true)]
     public Lineage Lineage { get; init; }
 
-    /// <summary>The current voters, or null. A voter always announces them. Other nodes do so only while they suspect that the majority is lost.</summary>
+    /// <summary>The current voters, or null. A voter always announces them. Other nodes do so if none is present, or the majority may be lost.</summary>
     [Field(9)]
     public Configuration? Configuration { get; init; }
 

@@ -5,12 +5,15 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
 {
     private AgreementNotice? _notice;
 
+    /// <summary>Whether no voter can announce the voters, which a new node needs to say what is wrong, and to recover the register.</summary>
+    private bool AreAllVotersAway => context.Setup.OffersVote && context.Configuration?.Acceptors.Any(voter => context.IsPresent(voter.Node)) == false;
+
     /// <summary>The notice. The same instance is returned until its content changes.</summary>
     public AgreementNotice Current
     {
         get
         {
-            var configuration = context.IsVoter || succession.Loss.IsSuspected ? context.Configuration : null;
+            var configuration = context.IsVoter || succession.Loss.IsSuspected || AreAllVotersAway ? context.Configuration : null;
             var bootstrapList = succession.ActiveBootstrap.OwnIndex >= 0 ? succession.ActiveBootstrap.List!.Id : Guid.Empty;
             var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !succession.Loss.IsFinal);
             var hasFailed = !offersVote && !context.Selection.HasWithdrawn;

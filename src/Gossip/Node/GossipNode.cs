@@ -45,8 +45,9 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         GossipOptions options, ILoggerFactory? loggerFactory = null, TimeProvider? timeProvider = null, IMeterFactory? meterFactory = null)
     {
         GossipOptionsValidator.ThrowIfInvalid(options);
-        _options = options;
-        _context = new NodeContext((loggerFactory ?? NullLoggerFactory.Instance).CreateLogger("Gossip"), timeProvider ?? TimeProvider.System, meterFactory)
+        (_options, RandomSeed) = (options, options.Machine?.RandomSeed ?? CreateRandomSeed());
+        var time = options.Machine?.Time ?? timeProvider ?? TimeProvider.System;
+        _context = new NodeContext((loggerFactory ?? NullLoggerFactory.Instance).CreateLogger("Gossip"), time, meterFactory)
         {
             SpreadsFacts = !options.Client,
             MayRelay = options.Tls is null,
@@ -115,13 +116,14 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         _context.GetRunningRuntime("GetHealthScoreAsync").Pump.CallAsync((engine, _) => engine.AwarenessScore, cancellationToken);
 
     /// <summary>The seed of the node's random number generator. Simulations set it to reproduce a run.</summary>
-    internal ulong RandomSeed { get; init; } = CreateRandomSeed();
+    internal ulong RandomSeed { get; init; }
 
     internal NodeContext Context => _context;
 
     internal GossipOptions Options => _options;
 
-    internal TimeProvider Time => _context.TimeProvider;
+    /// <summary>Gets the clock of the node. Code that builds on the node takes its timeouts from it, so that it runs in virtual time too.</summary>
+    public TimeProvider Time => _context.TimeProvider;
 
     internal ILogger Logger => _context.Logger;
 

@@ -59,6 +59,7 @@ internal static class NodeSetup
         metrics)
     {
         BootstrapObstacle = directory?.BootstrapObstacle,
+        DiskDelay = options.Machine?.DiskDelay,
         HasDatagrams = options is { HasDatagrams: true, WebOnly: false },
         DamagePolicy = options.GuessesSeeds() ? DamagePolicy.ReplaceIfRegisterIsKnown : DamagePolicy.Replace,
         MissingVotersHint = directory?.MissingVotersHint ?? "",

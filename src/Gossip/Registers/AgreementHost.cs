@@ -61,6 +61,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     public AgreementPump Pump { get; }
 
+    /// <summary>The engine. Outside of a simulation on one thread, only the <see cref="Pump"/> may use it.</summary>
+    public AgreementEngine Engine => _engine;
+
     public AgreementRouter Router { get; }
 
     public RegisterCalls Calls { get; }

@@ -70,7 +70,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
         foreach (var reply in outbox.Replies)
         {
             CountWaitingAnswers(reply, sign: 1);
-            if (reply.Reply is StateChunk)
+            if (reply.Reply is StateChunk or RegisterCopy)
             {
                 Deliver(reply); // it is no vote, and a node whose disk has failed must be able to hand its state to a replacement
             }
@@ -153,7 +153,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
                 break;
             case { Body: Query { Questions: not null } } when Volatile.Read(ref _waitingAnswerBytes) > MaxWaitingAnswerBytes:
                 break;
-            case { Body: AcceptorRequest request } when !writer.IsFull || request is FetchChunk:
+            case { Body: AcceptorRequest request } when !writer.IsFull || request is FetchChunk or RegisterCopyRequest:
                 engine.OnRequest(now, new NodeInstance(from, message.Generation), request);
                 break;
             case { Body: AcceptorReply reply }:

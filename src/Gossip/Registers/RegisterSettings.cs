@@ -22,6 +22,9 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
     /// <summary>Whether other nodes can reach this one without opening a connection, which takes longer.</summary>
     public bool HasDatagrams { get; init; }
 
+    /// <summary>Null outside of a simulation.</summary>
+    public DiskDelay? DiskDelay { get; init; }
+
     /// <summary>What to do with a damaged store.</summary>
     public DamagePolicy DamagePolicy { get; init; }
 
@@ -41,10 +44,12 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
             return new MemoryStore(newStoreId);
         }
 
+        await (DiskDelay?.Invoke(path, isOpening: true).WaitAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
         var store = await SharingViolation.RetryAsync(
             () => DirectoryStore.Open(path, node.Self.Id, newStoreId, new ValueFormat(format), label: Label, openToken: openingId, policy: DamagePolicy),
             node.TimeProvider,
             cancellationToken).ConfigureAwait(false);
+        store.WriteDelay = DiskDelay is { } delay ? () => delay(path, isOpening: false) : null;
         AgreementLog.StoreOpened(node.Logger, role.Name, path);
         if (store.Damage is { } damage)
         {
@@ -90,3 +95,6 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
         },
     };
 }
+
+/// <summary>Takes the simulated time of opening the store in a directory, or of one write to it.</summary>
+internal delegate Task DiskDelay(string directory, bool isOpening);

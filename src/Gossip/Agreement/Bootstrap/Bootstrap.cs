@@ -326,7 +326,8 @@ internal sealed class Bootstrap
 
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{presentCount} of {List!.Entries.Length} bootstrap nodes are present, {RequiredCount} are needed; missing: {_assignment.MissingDescription}");
+            $"{presentCount} of {List!.Entries.Length} bootstrap nodes are present, {RequiredCount} are needed; missing: {_assignment.MissingDescription}")
+            + $"; start the missing nodes{(_parent.IsNone ? "" : $", or {Diagnosis.AdviseRecovery(_setup.Name)}")}";
     }
 
     private List<VoterCandidate> Candidates(IReadOnlyCollection<AgreementPeer> peers)

@@ -68,6 +68,9 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <summary>Runs a checkpoint. Votes may have to wait for it, so it never depends on the thread pool.</summary>
     public Action<Action> RunInBackground { get; set; } = static action => Workers.Queue(new WorkItem(action));
 
+    /// <summary>Takes the time of a write in a simulation.</summary>
+    public Func<Task>? WriteDelay { get; set; }
+
     /// <summary>The number of times that this store was opened, including this time.</summary>
     public long OpenCount => _directory.Identity.OpenCount;
 
@@ -131,7 +134,16 @@ internal sealed class DirectoryStore : IAcceptorStore
         }
     }
 
-    public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken)
+    public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken) =>
+        WriteDelay is null ? AppendNowAsync(records, checkpoint) : AppendLaterAsync(WriteDelay(), records, checkpoint);
+
+    private async ValueTask AppendLaterAsync(Task delay, IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint)
+    {
+        await delay.ConfigureAwait(false);
+        await AppendNowAsync(records, checkpoint).ConfigureAwait(false);
+    }
+
+    private ValueTask AppendNowAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint)
     {
         try
         {

@@ -51,10 +51,14 @@ internal sealed class VoterSelection(AgreementSetup setup)
             candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice));
         }
 
-        candidates.RemoveAll(candidate => responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout));
+        var answering = candidates.FindAll(candidate => !responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout));
+        candidates.RemoveAll(candidate => configuration.Contains(candidate.Acceptor) && !answering.Contains(candidate));
         var states = _health.GetStates(configuration, now);
         var remaining = Departures.CountRemaining(now, states, peers, HasWithdrawn ? default : setup.Acceptor.Node);
-        return VoterPolicy.Decide(configuration, states, candidates, remaining);
+        
+        // A node that has left an offer unanswered gets the next one if there is no other change to make. Votes do not wait for an offer.
+        return VoterPolicy.Decide(configuration, states, answering, remaining)
+            ?? (answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining) : null);
 
         VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) => new(
             new AcceptorId(node, notice.Store),

@@ -53,6 +53,9 @@ internal sealed class AntiEntropy(EngineContext context)
     private NodeEndpoint _gapPeer;
     private byte? _gapVersion;
 
+    /// <summary>On a client, the present members that its contact does not know. <see cref="ClientContact"/> takes them out.</summary>
+    public HashSet<NodeId> UnknownToContact { get; } = [];
+
     public long NextDeadline => _gapPeer.IsNone ? _nextPeriodic : Math.Min(_nextPeriodic, _earliestGapExchange);
 
     /// <summary>Starts the periodic exchanges. The first wait is short, because a new node has missed the rumours that spread while it was joining.</summary>
@@ -174,9 +177,9 @@ internal sealed class AntiEntropy(EngineContext context)
         }
 
         using var theirs = new SyncEntries(context.Table);
-        if (!CompareEntries(body, theirs, source, sender) || context.Options.IsClient)
+        if (!CompareEntries(body, theirs, source, sender))
         {
-            return; // members need nothing from a client
+            return;
         }
 
         _toSend.Clear();
@@ -191,7 +194,19 @@ internal sealed class AntiEntropy(EngineContext context)
             }
         }
 
-        _writer.SendContents(_toSend, theirs, source, sender);
+        if (!context.Options.IsClient) // members need nothing from a client
+        {
+            _writer.SendContents(_toSend, theirs, source, sender);
+            return;
+        }
+
+        foreach (var member in _toSend)
+        {
+            if (member.IsPresent && member.Slot != MemberTable.LocalSlot && theirs[member].Subject.Id.IsNone)
+            {
+                UnknownToContact.Add(member.Id);
+            }
+        }
     }
 
     public void OnWant(ReadOnlySpan<byte> body, in PacketSource source, Member? sender)

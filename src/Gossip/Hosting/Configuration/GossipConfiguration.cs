@@ -89,6 +89,7 @@ internal static partial class GossipConfiguration
         section.Number<int>(nameof(options.MaxMembers), value => options.MaxMembers = value);
         section.Size<int>(nameof(options.MaxMetadataBytes), value => options.MaxMetadataBytes = value);
         section.Duration(nameof(options.StopTimeout), value => options.StopTimeout = value);
+        section.Duration(nameof(options.SilenceTimeout), value => options.SilenceTimeout = value);
         section.Subsection(nameof(options.Table), () => options.Table ??= new TableOptions(), Read, () => options.Table = null);
         section.Subsection(nameof(options.Messaging), () => options.Messaging ??= new MessagingOptions(), Read);
         section.Subsection(nameof(options.Streaming), () => options.Streaming ??= new StreamingOptions(), Read);

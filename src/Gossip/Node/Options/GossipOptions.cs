@@ -131,15 +131,18 @@ public class GossipOptions
     internal Engine.NodeFeatures Features { get; set; } = Engine.NodeFeatures.All;
 
     /// <summary>
-    /// How long a member may be silent before it is suspected, instead of the profile's time. Tests set it, so that a busy machine does not look like a
-    /// failure. A member whose machine refuses connections is suspected as soon as usual.
+    /// How long a member may be silent before it is suspected, from 1 second to 10 minutes. Set it where processes stall, as on a busy build server. A member
+    /// whose machine refuses connections is suspected as soon as usual. Default: null, the time of the <see cref="Profile"/>.
     /// </summary>
-    internal TimeSpan? SilenceTimeout { get; set; }
+    public TimeSpan? SilenceTimeout { get; set; }
 
     /// <summary>
     /// The in-memory network that the node uses instead of sockets. <see cref="BindAddress"/> is the node's address on that network. Default: null.
     /// </summary>
-    internal InMemoryNetwork? Network { get; set; }
+    internal IVirtualNetwork? Network { get; set; }
+
+    /// <summary>The machine of a node in a simulation. Default: null.</summary>
+    internal Node.SimulatedMachine? Machine { get; set; }
 
     /// <summary>
     /// The preset of protocol intervals and timeouts that suits the network. All nodes of a cluster should use the same profile. Default:

@@ -58,6 +58,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             $"{nameof(options.MaxMetadataBytes)} is {options.MaxMetadataBytes}: choose {MinMetadataBytes} to {MaxMetadataBytes} bytes.");
         Require(options.StopTimeout > TimeSpan.Zero && options.StopTimeout <= MaxStopTimeout, failures,
             $"{nameof(options.StopTimeout)} is {options.StopTimeout}: choose more than zero and at most an hour.");
+        Require(options.SilenceTimeout is null or { TotalSeconds: >= 1, TotalMinutes: <= 10 }, failures,
+            $"{nameof(options.SilenceTimeout)} is {options.SilenceTimeout}: choose 1 second to 10 minutes, or leave it out.");
         CheckChoice(nameof(options.Profile), options.Profile, failures);
         CheckChoice($"{nameof(options.Tls)}.{nameof(TlsOptions.RevocationMode)}", options.Tls?.RevocationMode ?? default, failures);
         CheckChoice($"{nameof(options.Web)}.{nameof(WebOptions.RevocationMode)}", options.Web?.RevocationMode ?? default, failures);

@@ -6,7 +6,7 @@ namespace Gossip.Transport;
 /// An in-process network that lets tests and experiments run nodes without sockets. It delivers packets at once, on the thread pool. Links can be
 /// cut, and a share of the datagrams can be dropped.
 /// </summary>
-internal sealed class InMemoryNetwork(int seed = 0)
+internal sealed class InMemoryNetwork(int seed = 0) : IVirtualNetwork
 {
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
@@ -32,6 +32,8 @@ internal sealed class InMemoryNetwork(int seed = 0)
                 : throw new GossipBindException($"Cannot listen at {endpoint}: it is already in use. Choose another endpoint.");
         }
     }
+
+    ITransport IVirtualNetwork.Bind(NodeEndpoint endpoint) => Bind(endpoint);
 
     /// <summary>Drops all packets between two nodes, and breaks their connections.</summary>
     public void Cut(NodeEndpoint one, NodeEndpoint other)

@@ -4,7 +4,7 @@ namespace Gossip.Simulation.Registers;
 
 /// <summary>
 /// Checks all votes of acceptors. The chosen values must form one chain: one value for each revision, one first value for each epoch, and one
-/// incarnation of the first register. A lost register has at most one successor, and decides nothing more.
+/// incarnation of the first register. A lost register has at most one successor, and no node learns a later decision of it.
 /// </summary>
 internal sealed class ChosenChain
 {
@@ -17,6 +17,9 @@ internal sealed class ChosenChain
     private readonly SortedDictionary<long, Configuration> _configurations = [];
     private readonly Dictionary<(RegisterId Register, long Revision), Position> _first = [];
     private readonly HashSet<(RegisterId Register, long Revision)> _split = [];
+    private readonly HashSet<Lineage> _lost = [];
+    private readonly HashSet<(Ballot Ballot, Position Position)> _late = [];
+    private readonly HashSet<Position> _onlyLate = [];
 
     /// <summary>The latest register.</summary>
     public Lineage Lineage { get; private set; }
@@ -64,6 +67,14 @@ internal sealed class ChosenChain
             return;
         }
 
+        if (_lost.Contains(value.Lineage))
+        {
+            // A returning voter can complete a round whose proposer has switched to the successor. That is harmless unless a node learns of it.
+            _late.Add((ballot, position));
+            _onlyLate.UnionWith(_chosen.GetValueOrDefault((value.Lineage.Incarnation, position.Revision)) == position ? [] : [position]);
+            return;
+        }
+
         Choose(value.Lineage, position, $"in ballot {ballot} of {register}");
         if (!value.Lineage.IsNone && Lineage != value.Lineage)
         {
@@ -72,6 +83,7 @@ internal sealed class ChosenChain
                 throw new ViolationException(Rule, $"{value.Lineage} decides beside {Lineage}: {position} in ballot {ballot} of {register}, by {string.Join(' ', voters)} of {value.Configuration}, sealed {value.NextConfiguration}");
             }
 
+            _lost.UnionWith(Lineage.IsNone ? [] : [Lineage]);
             Lineage = value.Lineage;
             _configurations.Clear();
         }
@@ -85,6 +97,16 @@ internal sealed class ChosenChain
 
             _configurations[next.Epoch] = next;
             Choose(value.Lineage, value.OpenNextEpoch().Position, $"to open epoch {next.Epoch}");
+        }
+    }
+
+    /// <summary>Checks what a node's proposer and reader take for decided.</summary>
+    public void CheckLearned(AgreementEngine engine)
+    {
+        if (_late.Count > 0 && ((engine.Proposer.Chosen is { } chosen && _late.Contains((engine.Proposer.ChosenBallot, chosen.Position)))
+            || (engine.Known is { } known && _onlyLate.Contains(known.Position))))
+        {
+            throw new ViolationException(Rule, $"{engine.Acceptor.Self} has learned that {engine.Known!.Lineage} decides beside {Lineage}");
         }
     }
 

@@ -210,6 +210,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
 
     private void Drain()
     {
+        world.Chosen.CheckLearned(Engine);
         foreach (var (to, request) in _outbox.Requests)
         {
             var isFirst = true;

@@ -70,18 +70,16 @@ public sealed class VoterFailureTests
     }
 
     [Fact]
-    public void Node_that_left_an_offer_unanswered_gets_the_seat_30_seconds_later()
+    public void Only_spare_node_gets_the_seat_as_soon_as_it_answers()
     {
         Start(4, isDurable: false);
         _cluster.CutLink(0, 3);
         Fail(2, Failure.HostDown);
         WriteFor(10 + 10); // the time of the voter, and of the offer
-        _cluster.Heal();
-
-        WriteFor(28);
         Assert.Equal([0, 1, 2], Voters());
 
-        WriteFor(4);
+        _cluster.Heal();
+        WriteFor(3);
         Assert.Equal([0, 1, 3], Voters());
     }
 

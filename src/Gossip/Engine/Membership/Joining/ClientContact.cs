@@ -25,7 +25,11 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     /// </summary>
     private const ulong FirstSequence = 1UL << 33;
 
+    /// <summary>The sequence number of a ping that is no poll, so that its receiver does not take itself for the contact.</summary>
+    private const ulong CheckSequence = FirstSequence - 1;
+
     private readonly HashSet<NodeId> _tried = [];
+    private readonly Dictionary<NodeId, int> _unansweredChecks = [];
     private NodeId _contact;
     private ulong _lastSequence = FirstSequence;
     private int _unanswered;
@@ -52,11 +56,21 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         {
             Poll(contact);
         }
+
+        if (antiEntropy.UnknownToContact.Count + _unansweredChecks.Count > 0)
+        {
+            CheckUnknown();
+        }
     }
 
     /// <summary>Handles an acknowledgement. Returns false if it is not for a ping that this class sent.</summary>
     public bool OnAck(in ProbeMessage ack, NodeId from)
     {
+        if (ack.Sequence == CheckSequence)
+        {
+            return _unansweredChecks.Remove(from);
+        }
+
         if (ack.Sequence <= FirstSequence || ack.Sequence > _lastSequence)
         {
             return false;
@@ -114,6 +128,40 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         new ProbeMessage { Sequence = ++_lastSequence, Target = contact.Instance }.Write(ref writer, MessageKind.Ping);
         antiEntropy.WriteDigest(ref writer);
         context.Packets.SendFrame(ref writer, contact);
+    }
+
+    /// <summary>
+    /// Pings the members that the contact does not know, and forgets those that do not answer. They may belong to a cluster that has restarted with only
+    /// some of its addresses, so that no member will ever report their deaths.
+    /// </summary>
+    private void CheckUnknown()
+    {
+        foreach (var known in _unansweredChecks.Keys.Except(antiEntropy.UnknownToContact).ToList())
+        {
+            _unansweredChecks.Remove(known);
+        }
+
+        foreach (var id in antiEntropy.UnknownToContact)
+        {
+            if (!context.Table.TryFind(id, out var member))
+            {
+                continue;
+            }
+
+            if ((_unansweredChecks[id] = _unansweredChecks.GetValueOrDefault(id) + 1) > MaxUnanswered)
+            {
+                context.Table.Remove(member);
+                context.Outbox.ViewChanged = true;
+            }
+            else
+            {
+                var writer = context.Packets.BeginDatagram();
+                new ProbeMessage { Sequence = CheckSequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
+                context.Packets.SendFrame(ref writer, member);
+            }
+        }
+
+        antiEntropy.UnknownToContact.Clear();
     }
 
     private void ForgetAll()

@@ -1,4 +1,6 @@
-namespace Gossip.Simulation.Messages;
+using Gossip.Simulation.Messages;
+
+namespace Gossip.World;
 
 /// <summary>The handlers of a node. Some are slow, some throw, and all report their messages to <see cref="Deliveries"/>.</summary>
 internal sealed class Receivers(NodeWorld world, Deliveries deliveries, Uploads uploads)

@@ -1,4 +1,4 @@
-namespace Gossip.Simulation.Messages;
+namespace Gossip.World;
 
 /// <summary>
 /// One direction of a connection. Bytes arrive in order, late, or never. A writer waits while too many bytes are on their way or unread.
@@ -21,6 +21,8 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     private TimeSpan _latest;
     private bool _isEnded;
     private bool _isBroken;
+    private bool _isEnding;
+    private bool _isAbandoned;
 
     public bool IsStuck => _stuck.Count > 0;
 
@@ -28,7 +30,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     {
         while (!_arrived.TryPeek(out _))
         {
-            DemandWhole();
+            Demand(!_isAbandoned);
             if (_isEnded)
             {
                 return 0;
@@ -54,10 +56,10 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
 
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
-        bytes = network.Plant?.Rewrite(bytes) ?? bytes;
+        bytes = network.Rewrite?.Invoke(bytes) ?? bytes;
         while (!bytes.IsEmpty)
         {
-            DemandWhole();
+            Demand(!_isEnding);
             if (_inside == Capacity)
             {
                 network.Counts.Count(Happening.SlowReader);
@@ -73,7 +75,23 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     }
 
     /// <summary>Ends this direction. All written bytes arrive before the end does.</summary>
-    public void End() => Later(TimeSpan.Zero, () => Arrive([]));
+    public void End()
+    {
+        if (!_isEnding)
+        {
+            _isEnding = true;
+            Later(TimeSpan.Zero, () => Arrive([]));
+            Change();
+        }
+    }
+
+    /// <summary>Closes the reader's end. The writer learns of that when its next bytes arrive.</summary>
+    public void Abandon()
+    {
+        (_isAbandoned, _isBroken) = (true, _isBroken || _arrived.Count > 0);
+        _arrived.Clear();
+        Change();
+    }
 
     /// <summary>Breaks this direction. Unread bytes are lost.</summary>
     public void Break()
@@ -87,7 +105,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     /// <summary>Delivers the bytes that a cut delayed.</summary>
     public void Release()
     {
-        while (_stuck.TryDequeue(out var part))
+        while (!network.IsCut(from, to) && _stuck.TryDequeue(out var part))
         {
             Take(part);
         }
@@ -125,6 +143,10 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
         {
             _isEnded = true;
         }
+        else if (_isAbandoned)
+        {
+            _isBroken = true;
+        }
         else
         {
             _arrived.Enqueue(part);
@@ -140,9 +162,9 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
         changed.TrySetResult();
     }
 
-    private void DemandWhole()
+    private void Demand(bool isOpen)
     {
-        if (_isBroken)
+        if (_isBroken || !isOpen)
         {
             throw new IOException("The simulated connection broke.");
         }

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Gossip.Simulation.Messages;
+namespace Gossip.World;
 
 /// <summary>
 /// Limits the thread pool to a single thread. Whole nodes run on the pool, so their work then has a fixed order, and the seed determines the run. The

@@ -1,4 +1,4 @@
-namespace Gossip.Simulation.Messages;
+namespace Gossip.World;
 
 /// <summary>
 /// Simulated time, for one thread. It advances only on request. Timers of the same moment fire in the order in which they were set.

@@ -1,4 +1,6 @@
-namespace Gossip.Simulation.Messages;
+using Gossip.Simulation.Messages;
+
+namespace Gossip.World;
 
 /// <summary>Simulates the users of a node, who send messages and requests, publish, and open streams at random.</summary>
 internal sealed class Senders(NodeWorld world, Deliveries deliveries, Uploads uploads)
@@ -30,7 +32,7 @@ internal sealed class Senders(NodeWorld world, Deliveries deliveries, Uploads up
     public async Task ReachAllAsync(GossipNode node)
     {
         while (await SendAsync(node, Target.All, Receivers.Plain, new SendOptions(), TimeSpan.Zero, 0).ConfigureAwait(false) is not { Succeeded: true } result
-            || result.Targets.Length != world.Processes.Count - 1)
+            || result.Targets.Length != world.Processes.Count(static process => process.IsRunning) - 1)
         {
             await Task.Delay(LongestPause, world.Time).ConfigureAwait(false);
         }

@@ -1,4 +1,4 @@
-namespace Gossip.Simulation.Messages;
+namespace Gossip.World;
 
 /// <summary>The faults and events that a run counts, to prove that it tested something.</summary>
 internal enum Happening

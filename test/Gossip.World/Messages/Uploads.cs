@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
+using Gossip.Simulation.Messages;
 
-namespace Gossip.Simulation.Messages;
+namespace Gossip.World;
 
 /// <summary>Sends streams of known bytes between nodes. Each reader must get all bytes in order, or an error.</summary>
 internal sealed class Uploads(NodeWorld world, Deliveries deliveries)

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Gossip.Simulation.Messages;
+namespace Gossip.World;
 
 /// <summary>The payload of all messages, requests and publications of the simulated users.</summary>
 /// <param name="Number">Identifies the message.</param>

@@ -1,7 +1,6 @@
-namespace Gossip.Simulation.Messages;
+using Gossip.Simulation.Messages;
 
-/// <summary>The result of one seed.</summary>
-internal sealed record MessagingResult(ulong Seed, HappeningCounts Counts, ulong Hash, long Events, ViolationException? Violation);
+namespace Gossip.World;
 
 /// <summary>
 /// One seed. The users of whole nodes are active while connections break, partitions occur and processes crash. Then follows a calm, in which all
@@ -16,6 +15,9 @@ internal sealed class MessagingRun
     private const int Partitions = 4;
     private const int Crashes = 4;
 
+    /// <summary>The lowest number of seeds with which all expected faults must have happened.</summary>
+    private const int SeedsForChance = 6;
+
     private static readonly TimeSpan Chaos = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LongestPeace = TimeSpan.FromMilliseconds(700);
@@ -27,16 +29,14 @@ internal sealed class MessagingRun
     private readonly Uploads _uploads;
     private readonly Receivers _receivers;
     private readonly Senders _senders;
-    private readonly List<GossipNode> _lives = [];
+    private readonly NodeProcess[] _processes;
+    private readonly MessagingOptions _options = new() { HandlerConcurrency = 4, HandlerQueue = 24, MaxPending = 200 };
     private readonly bool _hasWall;
     private bool _isCalm;
 
-    private MessagingRun(ulong seed, Plant? plant)
+    private MessagingRun(NodeWorld world)
     {
-        _world = new NodeWorld(seed, MinProcesses + (int)(seed % (MaxProcesses - MinProcesses + 1)), plant)
-        {
-            Messaging = new MessagingOptions { HandlerConcurrency = 4, HandlerQueue = 24, MaxPending = 200 },
-        };
+        (_world, _processes) = (world, new NodeProcess[MinProcesses + (int)(world.Seed % (MaxProcesses - MinProcesses + 1))]);
         _hasWall = _world.Random.Next(3) == 0;
         _deliveries = new Deliveries(() => _world.Time.Now);
         _uploads = new Uploads(_world, _deliveries);
@@ -45,91 +45,75 @@ internal sealed class MessagingRun
         _world.Happened += Check;
     }
 
-    public static async Task<MessagingResult> PlayAsync(ulong seed, Plant? plant = null)
+    public static Task PlayAsync(NodeWorld world, Plant? plant)
     {
-        var run = new MessagingRun(seed, plant);
-        ViolationException? violation = null;
-        try
-        {
-            await run.PlayAsync().ConfigureAwait(false);
-        }
-        catch (ViolationException e)
-        {
-            violation = e;
-        }
-        catch (Exception e) // any exception of a node is a violation, and is reported with the seed
-        {
-            violation = new ViolationException(ScenarioRun.NoException, e.ToString());
-        }
-
-        await run.EndAsync().ConfigureAwait(false);
-        return new MessagingResult(seed, run._world.Counts, run._world.Trace.Value, run._world.Events, violation);
+        world.Network.Rewrite = plant is null ? null : plant.Rewrite;
+        return new MessagingRun(world).PlayAsync();
     }
+
+    public static string? CheckVariety(int seeds, HappeningCounts counts) => seeds >= SeedsForChance && counts.Missing().ToList() is { Count: > 0 } missing
+        ? $"messages: the whole campaign had no {string.Join(", no ", missing)}, and so proves little"
+        : null;
 
     private async Task PlayAsync()
     {
-        foreach (var process in _world.Processes)
+        for (var machine = 0; machine < _processes.Length; machine++)
         {
-            Start(process);
+            Start(machine);
         }
 
-        await DemandAsync(() => _world.Processes.All(SeesAll), "the nodes do not find each other").ConfigureAwait(false);
+        await DemandAsync(() => _processes.All(SeesAll), "the nodes do not find each other").ConfigureAwait(false);
         BuildWall();
         Disturb();
         PlanPartitions();
         PlanCrashes();
-        await _world.RunAsync(Chaos).ConfigureAwait(false);
+        await Task.Delay(Chaos, _world.Time).ConfigureAwait(false);
 
         _isCalm = true;
         _world.Network.Heal();
-        foreach (var process in _world.Processes.Where(static process => process.Node is null))
+        foreach (var process in _processes.Where(static process => process.HasCrashed))
         {
-            Start(process);
+            Start(process.Machine);
         }
 
-        await DemandAsync(() => _world.Processes.All(SeesAll), "the nodes do not find each other again").ConfigureAwait(false);
+        await DemandAsync(() => _processes.All(SeesAll), "the nodes do not find each other again").ConfigureAwait(false);
         await DemandAsync(() => _deliveries.Unfinished == 0, "sends do not end").ConfigureAwait(false);
         await DemandAsync(() => _uploads.Open == 0, "streams do not end").ConfigureAwait(false);
-        var last = Task.WhenAll(_world.Processes.Select(process => _senders.ReachAllAsync(process.Node!)));
+        var last = Task.WhenAll(_processes.Select(process => _senders.ReachAllAsync(process.Node)));
         await DemandAsync(() => last.IsCompleted, "in the calm a message does not reach all nodes").ConfigureAwait(false);
         await last.ConfigureAwait(false);
-        await DemandAsync(() => _world.Processes.All(process => IsEmpty(process.Node!)), "the nodes do not release all messages and streams").ConfigureAwait(false);
-    }
-
-    /// <summary>Stops all nodes, so that the next run can start in the same process.</summary>
-    private async Task EndAsync()
-    {
-        _world.Happened -= Check;
-        foreach (var life in _lives)
+        await DemandAsync(() => _processes.All(process => IsEmpty(process.Node)), "the nodes do not release all messages and streams").ConfigureAwait(false);
+        foreach (var life in _world.Processes.Select(static process => process.Node))
         {
             _world.Counts.Count(Happening.Retry, life.Messages.Service.Counters.Retries);
             _world.Counts.Count(Happening.Duplicate, life.Messages.Service.Counters.Duplicates);
             _world.Counts.Count(Happening.Relayed, life.Messages.Service.Counters.Relayed);
         }
-
-        foreach (var process in _world.Processes)
-        {
-            process.Crash();
-        }
-
-        await _world.RunAsync(Patience, () => _world.Processes.All(static process => process.Ending.IsCompleted)).ConfigureAwait(false);
     }
 
-    private void Start(NodeProcess process)
+    /// <summary>The nodes have no key and no datagrams, so that a planted bug can change all their packets.</summary>
+    private void Start(int machine)
     {
-        process.Start(_receivers.AddTo);
-        _lives.Add(process.Node!);
-        _ = LiveAsync(process, process.Node!);
+        var process = _processes[machine] = new NodeProcess(_world, machine, null, options =>
+        {
+            (options.Profile, options.TcpOnly, options.AllowPlaintext, options.Messaging, options.Table) = (GossipProfile.Local, true, true, _options, null);
+            foreach (var seed in Enumerable.Range(0, _processes.Length).Where(seed => seed != machine))
+            {
+                options.Seeds.Add($"{NodeNetwork.AddressOf(seed)}");
+            }
+        });
+        _receivers.AddTo(process.Node);
+        _ = LiveAsync(process, process.Node);
     }
 
     private async Task LiveAsync(NodeProcess process, GossipNode node)
     {
-        while (process.Node == node && node.State != GossipNodeState.Running)
+        while (!process.HasCrashed && node.State != GossipNodeState.Running)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(10), _world.Time).ConfigureAwait(false);
         }
 
-        if (process.Node == node)
+        if (!process.HasCrashed)
         {
             _ = _receivers.SubscribeAsync(node);
             await _senders.LiveAsync(node, () => !_isCalm).ConfigureAwait(false);
@@ -137,15 +121,15 @@ internal sealed class MessagingRun
     }
 
     private bool SeesAll(NodeProcess process) =>
-        process.IsRunning && process.Node!.View.Members.Count(static member => member.State == MemberState.Alive) == _world.Processes.Count
-        && _world.Processes.All(other => other.IsRunning && process.Node.View.Find(other.Node!.Id)?.Instance == other.Node.Instance);
+        process.IsRunning && process.Node.View.Members.Count(static member => member.State == MemberState.Alive) == _processes.Length
+        && _processes.All(other => other.IsRunning && process.Node.View.Find(other.Node.Id)?.Instance == other.Node.Instance);
 
     private static bool IsEmpty(GossipNode node) =>
         node.Messages.Service.InFlight == 0 && node.Messages.Service.RunningHandlers == 0 && node.Messages.Service.PartBytes == 0 && node.Streams.Service.TrackedEntryCount == 0;
 
     private async Task DemandAsync(Func<bool> condition, string problem)
     {
-        if (!await _world.RunAsync(Patience, condition).ConfigureAwait(false))
+        if (!await _world.UntilAsync(Patience.TotalSeconds, condition).ConfigureAwait(false))
         {
             throw new ViolationException(Progress, $"{problem} within {Patience.TotalSeconds} s");
         }
@@ -159,11 +143,11 @@ internal sealed class MessagingRun
             throw violation;
         }
 
-        foreach (var process in _world.Processes)
+        foreach (var process in _processes)
         {
-            if (process.Node is { } node && (node.Messages.Service.RunningHandlers > 2 * _world.Messaging.HandlerConcurrency || node.Messages.Service.PartBytes > _world.Messaging.HandlerBytes))
+            if (process is { HasCrashed: false, Node: var node } && (node.Messages.Service.RunningHandlers > 2 * _options.HandlerConcurrency || node.Messages.Service.PartBytes > _options.HandlerBytes))
             {
-                throw new ViolationException(Bounds, $"node {process.Index} runs {node.Messages.Service.RunningHandlers} handlers, and keeps {node.Messages.Service.PartBytes} bytes of parts");
+                throw new ViolationException(Bounds, $"node {process.Machine} runs {node.Messages.Service.RunningHandlers} handlers, and keeps {node.Messages.Service.PartBytes} bytes of parts");
             }
         }
     }
@@ -195,15 +179,15 @@ internal sealed class MessagingRun
             {
                 _world.Counts.Count(Happening.Partition);
                 var isOneWay = _world.Random.Next(3) == 0;
-                var side = _world.Processes.Where(_ => _world.Random.Next(2) == 0).ToArray();
+                var side = _processes.Where(_ => _world.Random.Next(2) == 0).ToArray();
                 foreach (var near in side)
                 {
-                    foreach (var far in _world.Processes.Except(side))
+                    foreach (var far in _processes.Except(side))
                     {
-                        _world.Network.Cut(near.Index, far.Index);
+                        _world.Network.Cut(near.Machine, far.Machine);
                         if (!isOneWay)
                         {
-                            _world.Network.Cut(far.Index, near.Index);
+                            _world.Network.Cut(far.Machine, near.Machine);
                         }
                     }
                 }
@@ -219,8 +203,8 @@ internal sealed class MessagingRun
         {
             _world.Time.After(_world.Between(TimeSpan.Zero, Chaos), () =>
             {
-                var victim = _world.Pick(_world.Processes);
-                if (victim.Node is null || _isCalm)
+                var victim = _world.Pick(_processes);
+                if (victim.HasCrashed || _isCalm)
                 {
                     return;
                 }
@@ -230,10 +214,10 @@ internal sealed class MessagingRun
                 var absence = _world.Random.Next(3) == 0 ? TimeSpan.Zero : LongestAbsence; // some return before any node suspects them
                 _world.Time.After(_world.Between(TimeSpan.Zero, absence), () =>
                 {
-                    if (victim.Node is null)
+                    if (_processes[victim.Machine] == victim)
                     {
                         _world.Counts.Count(Happening.Restart);
-                        Start(victim);
+                        Start(victim.Machine);
                     }
                 });
             });

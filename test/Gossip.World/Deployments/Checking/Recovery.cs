@@ -1,0 +1,111 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Gossip.World;
+
+/// <summary>Checks that after the faults everything works in time, or that the health checks name what a person must do.</summary>
+internal static class Recovery
+{
+    /// <summary>It covers a slow store, the minute for which a voter or a succession waits for a node with a directory, and the retries of seeds.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(150);
+
+    private static readonly string[] Advice =
+        ["`gossip table recover`", "Stop this node's side", "Stop the other side", "raise Table.InitialNodes", "start the missing nodes"];
+
+    public static async Task DemandWorkingAsync(Deployment cluster)
+    {
+        if (await WaitAsync(cluster) is { } problem)
+        {
+            throw new ViolationException("recovery", problem);
+        }
+    }
+
+    public static async Task DemandWorkingOrAdviceAsync(Deployment cluster)
+    {
+        cluster.World.Note("the faults end");
+        if (await WaitAsync(cluster) is not { } problem)
+        {
+            return;
+        }
+
+        if (cluster.Registers is { MayBeSplit: false, LacksMajority: false })
+        {
+            throw new ViolationException("recovery", problem);
+        }
+
+        foreach (var member in cluster.Wanted)
+        {
+            var health = await member.Process.CheckHealthAsync();
+            if (health.Status == HealthStatus.Healthy || !Advice.Any(advice => health.Description!.Contains(advice, StringComparison.Ordinal)))
+            {
+                throw new ViolationException("advice", $"{member} is {health.Status}: {health.Description} But {problem}");
+            }
+        }
+
+        cluster.World.Result = cluster.Registers.MayBeSplit ? "needs a person after a second table" : "needs a person after a lost majority";
+    }
+
+    /// <summary>Waits until everything works. Returns the problem that remains at the limit, or null.</summary>
+    private static async Task<string?> WaitAsync(Deployment cluster)
+    {
+        var (world, start) = (cluster.World, cluster.World.Time.Now);
+        string? problem;
+        do
+        {
+            cluster.IsIdle = world.Time.Now - start > Limit / 10;
+            await world.PassAsync(cluster.IsIdle ? 5 : 1);
+            problem = await FindProblemAsync(cluster);
+        }
+        while (problem is not null && world.Time.Now - start < Limit);
+
+        cluster.IsIdle = false;
+        return problem;
+    }
+
+    private static async Task<string?> FindProblemAsync(Deployment cluster)
+    {
+        HashSet<Guid> registers = [];
+        foreach (var process in cluster.World.Processes.FindAll(static process => !process.IsEnding))
+        {
+            try
+            {
+                if (await FindProblemAsync(cluster, process, registers) is { } problem)
+                {
+                    return $"{process} {problem}";
+                }
+            }
+            catch (GossipException e)
+            {
+                return $"a call of {process} fails: {e.Message}";
+            }
+        }
+
+        return registers.Count > 2 ? "the nodes have different tables or lock stores" : null;
+    }
+
+    private static async Task<string?> FindProblemAsync(Deployment cluster, NodeProcess process, HashSet<Guid> registers)
+    {
+        if (await process.CheckHealthAsync() is { Status: HealthStatus.Unhealthy } health)
+        {
+            return $"is not ready: {health.Description}";
+        }
+
+        await process.Node.Table.ReadAllAsync();
+        await cluster.Store.CountAsync(process);
+        await using var held = await process.Node.Locks.TryAcquireAsync($"{process}");
+        foreach (var other in cluster.Wanted.Where(other => other.Process != process))
+        {
+            if (!other.Process.IsRunning || !await cluster.Messages.TrySendAsync(process, other.Process))
+            {
+                return $"cannot send to {other}";
+            }
+        }
+
+        var table = await process.Node.GetTableStatusAsync();
+        registers.UnionWith([table.Incarnation, table.Coordination!.Incarnation]);
+        return held is null ? "gets no lock"
+            : Describe(table) != Describe(table.Coordination) ? $"has the voters {Describe(table)} for the table, and {Describe(table.Coordination)} for the lock store"
+            : null;
+
+        static string Describe(TableStatus status) => string.Join(' ', status.Voters.Select(static voter => $"{voter.Node.ToString()[..8]}@{voter.Address?.Address}"));
+    }
+}

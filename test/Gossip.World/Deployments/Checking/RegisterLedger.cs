@@ -1,0 +1,135 @@
+using System.Globalization;
+using Gossip.Agreement;
+using Gossip.Coordination;
+using Gossip.Registers;
+
+namespace Gossip.World;
+
+/// <summary>
+/// Knows which registers have existed, and where their copies are. Only this class looks inside the nodes, and only to decide which promises apply: a write
+/// may be lost with its copies, and a node that no member reaches may create a table.
+/// </summary>
+internal sealed class RegisterLedger
+{
+    /// <summary>How long a node must have been running and reachable before the others have to count with it.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
+
+    private readonly NodeWorld _world;
+    private readonly Faults _faults;
+    private readonly List<Replica> _replicas = [];
+    private readonly Dictionary<Guid, RegisterRecord> _registers = [];
+    private readonly Dictionary<(object Medium, Guid Register), RegisterValue> _copies = [];
+
+    public RegisterLedger(NodeWorld world, Faults faults)
+    {
+        (_world, _faults) = (world, faults);
+        world.Happened += Observe;
+    }
+
+    /// <summary>Whether a register was created out of reach of an earlier one, so that the cluster may have two.</summary>
+    public bool MayBeSplit { get; private set; }
+
+    /// <summary>Whether the running nodes lack a majority of the stores of a register that has no successor.</summary>
+    public bool LacksMajority => _registers.Values.Any(register => !register.HasSuccessor && !HasMajority(register));
+
+    public RegisterRecord this[Guid incarnation] => _registers[incarnation];
+
+    public void Add(NodeProcess process) => _replicas.AddRange(new Replica(process, isTable: true), new Replica(process, isTable: false));
+
+    public void Observe()
+    {
+        _replicas.RemoveAll(static replica => replica.Process.HasCrashed || replica.Process.Ended.IsCompleted);
+        foreach (var replica in _replicas)
+        {
+            if (replica.Engine is not { Lineage.IsNone: false, Configuration: { } voters } engine)
+            {
+                continue;
+            }
+
+            if (!ReferenceEquals(voters, replica.Voters))
+            {
+                (replica.Voters, replica.KnownSince) = (voters, replica.KnownSince ?? _world.Time.Now);
+                var register = _registers.GetValueOrDefault(engine.Lineage.Incarnation) ?? OnCreated(replica, engine.Lineage, voters);
+                register.Voters = voters.Epoch > register.Voters.Epoch ? voters : register.Voters;
+            }
+
+            if (engine.Acceptor.Value is { } copy && !ReferenceEquals(copy, replica.Copy) && replica.Process.Disk?.IsWriting != true)
+            {
+                _copies[(replica.Medium, copy.Lineage.Incarnation)] = replica.Copy = copy;
+            }
+        }
+    }
+
+    private bool HasMajority(RegisterRecord register) => register.Voters.Majority <= _replicas.Count(
+        replica => replica.IsTable == register.IsTable && replica.Engine is { } engine && register.Voters.Contains(engine.Acceptor.Self));
+
+    private RegisterRecord OnCreated(Replica creator, Lineage lineage, Configuration voters)
+    {
+        var (now, parent) = (_world.Time.Now, _registers.GetValueOrDefault(lineage.Parent));
+        var since = (parent is null ? creator.Process.StartedAt : now) - Margin;
+        var isSeparated = _faults.CountSince(since, FaultKinds.Separating) > 0;
+        var near = _replicas.FindAll(other => !isSeparated && other.IsTable == creator.IsTable && other.Process is { IsRunning: true, Node.Options.Client: false });
+        var register = new RegisterRecord(creator.IsTable, voters);
+        if (parent is not null)
+        {
+            var members = near.Where(other => other.Process.RunningSince < since && creator.Process.Node.View.Find(other.Process.Node.Id)?.IsPresent == true);
+            var best = members.Select(member => ReadCounter(_copies.GetValueOrDefault((member.Medium, lineage.Parent)))).DefaultIfEmpty().Max();
+            var isRival = parent.HasSuccessor || (isSeparated && HasMajority(parent));
+            (register.Counter, register.History, parent.HasSuccessor) = (Math.Min(parent.Counter, best), isRival ? register : parent.History, true);
+            MayBeSplit |= isRival;
+        }
+        else if (!MayBeSplit && near.Find(other => other.KnownSince < since && other != creator) is { } witness)
+        {
+            throw new ViolationException("one-table", $"{creator.Process} has a new {(creator.IsTable ? "table" : "lock store")}, while {witness.Process} has one and can reach it");
+        }
+        else
+        {
+            MayBeSplit |= creator.IsTable && _registers.Count > 0;
+        }
+
+        return _registers[lineage.Incarnation] = register;
+    }
+
+    private static long ReadCounter(RegisterValue? copy) =>
+        (copy?.State as CoordinationState)?.Find(StoreUsers.Key) is { } entry ? long.Parse(entry.Value.Span, CultureInfo.InvariantCulture) : 0;
+
+    /// <summary>The part of one process in one kind of register.</summary>
+    private sealed class Replica(NodeProcess process, bool isTable)
+    {
+        public NodeProcess Process => process;
+
+        public bool IsTable => isTable;
+
+        /// <summary>What keeps the copies: the disk, or else the process.</summary>
+        public object Medium => (object?)process.Disk ?? process;
+
+        public AgreementEngine? Engine => Host?.Engine;
+
+        public Configuration? Voters { get; set; }
+
+        public RegisterValue? Copy { get; set; }
+
+        public TimeSpan? KnownSince { get; set; }
+
+        private AgreementHost? Host => isTable ? process.Node.TableOrNull?.Agreement : process.Node.CoordinationOrNull?.Host?.Agreement;
+    }
+}
+
+/// <summary>A table or lock store that has existed.</summary>
+internal sealed class RegisterRecord(bool isTable, Configuration voters)
+{
+    public bool IsTable => isTable;
+
+    public Configuration Voters { get; set; } = voters;
+
+    public bool HasSuccessor { get; set; }
+
+    /// <summary>The first register of the line of successors in which a lock has one holder.</summary>
+    public RegisterRecord History { get => field ?? this; set; }
+
+    /// <summary>The highest value of the counter that the register must have.</summary>
+    public long Counter { get; set; }
+
+    /// <summary>The values of the counter that calls have returned.</summary>
+    public HashSet<long> Results { get; } = [];
+}

@@ -1,0 +1,53 @@
+namespace Gossip.World;
+
+/// <summary>Users that raise one counter and take one lock. No acknowledged count may be lost or repeated, and the lock never has two holders.</summary>
+internal sealed class StoreUsers(NodeWorld world, RegisterLedger registers)
+{
+    public const string Key = "counter";
+
+    private readonly List<(NodeProcess Process, GossipLock Lock, RegisterRecord? History)> _holders = [];
+
+    public async Task CountAsync(NodeProcess process)
+    {
+        var register = await FindRegisterAsync(process);
+        var least = register?.Counter;
+        var count = await process.Node.Store.IncrementAsync(Key);
+        if (register is null || register != await FindRegisterAsync(process))
+        {
+            return; // it is not known which register has counted
+        }
+
+        if (count <= least || !register.Results.Add(count))
+        {
+            throw new ViolationException("writes-stay", $"{process} counts to {count}, although {register.Counter} was acknowledged, and a member had it");
+        }
+
+        register.Counter = Math.Max(register.Counter, count);
+    }
+
+    public async Task LockAsync(NodeProcess process)
+    {
+        await using var held = await process.Node.Locks.TryAcquireAsync("job", TimeSpan.FromSeconds(5));
+        if (held is null)
+        {
+            return;
+        }
+
+        var holder = (process, held, (await FindRegisterAsync(process))?.History);
+        if (held.IsHeld && _holders.Find(other => other.History == holder.History && !other.Process.HasCrashed && other.Lock.IsHeld).Process is { } rival)
+        {
+            throw new ViolationException("one-holder", $"{process} and {rival} hold the lock");
+        }
+
+        _holders.Add(holder);
+        await process.PassAsync(world.Between(0.1, 2));
+        _holders.Remove(holder);
+    }
+
+    private async Task<RegisterRecord?> FindRegisterAsync(NodeProcess process)
+    {
+        var status = await process.Node.GetCoordinationStatusAsync();
+        registers.Observe();
+        return status is { IsFounded: true } && !process.HasCrashed ? registers[status.Incarnation] : null;
+    }
+}

@@ -1,0 +1,199 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Gossip.World;
+
+/// <summary>A cluster with a key and default timings, and what an operator or a platform does to it. Its users and checks run all the time.</summary>
+internal sealed class Deployment
+{
+    /// <summary>How many seconds a platform waits for an instance to become ready, before it goes on.</summary>
+    private const double ReadyTimeout = 30;
+
+    private readonly string _key;
+    private readonly Action<IServiceCollection>? _addServices;
+    private int _lastMachine;
+
+    private Deployment(NodeWorld world, Layout layout, Action<IServiceCollection>? addServices)
+    {
+        (World, Layout, _addServices, Faults) = (world, layout, addServices, new Faults(world));
+        _key = Convert.ToBase64String([.. world.Random.NextGuid().ToByteArray(), .. world.Random.NextGuid().ToByteArray()]);
+        Registers = new RegisterLedger(world, Faults);
+        (Store, Messages) = (new StoreUsers(world, Registers), new MessageUsers(world, Faults));
+    }
+
+    public NodeWorld World { get; }
+
+    public Layout Layout { get; }
+
+    public Faults Faults { get; }
+
+    public RegisterLedger Registers { get; }
+
+    public StoreUsers Store { get; }
+
+    public MessageUsers Messages { get; }
+
+    public List<Instance> Instances { get; } = [];
+
+    public List<Instance> Wanted => Instances.FindAll(static instance => instance.IsWanted);
+
+    /// <summary>Whether the users rest, which makes a long time cheap.</summary>
+    public bool IsIdle { get; set; }
+
+    public Instance this[int index] => Instances[index];
+
+    /// <summary>Starts a cluster, and waits until it works.</summary>
+    public static async Task<Deployment> StartAsync(NodeWorld world, Layout layout, Action<IServiceCollection>? addServices = null)
+    {
+        world.Note($"{layout}");
+        var deployment = new Deployment(world, layout, addServices);
+        await deployment.ScaleAsync(layout.Nodes);
+        await Recovery.DemandWorkingAsync(deployment);
+        return deployment;
+    }
+
+    public bool IsSeed(Instance instance) => instance.Machine <= Layout.Seeds;
+
+    public NodeProcess StartClient() => Launch(++_lastMachine, null, isClient: true);
+
+    public Instance Add()
+    {
+        var hasDisk = Layout.Directories == Directories.All || (Layout.Directories == Directories.Some && World.Random.Next(2) == 0);
+        var instance = new Instance(++_lastMachine, hasDisk ? World.CreateDisk() : null);
+        instance.Process = Launch(instance.Machine, instance.Disk, isClient: false);
+        Instances.Add(instance);
+        return instance;
+    }
+
+    /// <summary>Starts an instance again, unless it runs or is not wanted.</summary>
+    public async Task StartAsync(Instance instance)
+    {
+        await (instance.Process.IsEnding ? instance.Process.Ended : Task.CompletedTask);
+        await World.PassAsync(World.Between(0.01, 0.3));
+        if (instance is { IsWanted: true, Process.Ended.IsCompleted: true })
+        {
+            instance.Process = Launch(instance.Machine, instance.Disk, isClient: false);
+        }
+    }
+
+    public Task StopAsync(Instance instance)
+    {
+        World.Note($"{instance} stops");
+        return instance.Process.StopAsync();
+    }
+
+    public Task CrashAsync(Instance instance)
+    {
+        Faults.Crash(instance.Process);
+        return instance.Process.Ended;
+    }
+
+    /// <summary>Gives an instance that is down an empty disk, and a new address unless it is a seed.</summary>
+    public void Replace(Instance instance)
+    {
+        if (!instance.Process.Ended.IsCompleted)
+        {
+            return; // an overlapping event has started it
+        }
+
+        World.Note($"{instance} is replaced");
+        instance.Disk = instance.Disk is null ? null : World.CreateDisk();
+        if (!IsSeed(instance))
+        {
+            World.Network.Retire(instance.Machine);
+            instance.Machine = ++_lastMachine;
+        }
+    }
+
+    /// <summary>Runs the first instances, and stops the others. They keep their disks.</summary>
+    public async Task ScaleAsync(int count)
+    {
+        World.Note($"scale to {count}");
+        var changes = Instances.Select((instance, index) => (instance.IsWanted = index < count) ? StartAsync(instance) : StopAsync(instance)).ToList();
+        while (Instances.Count < count)
+        {
+            Add();
+            await World.PassAsync(World.Between(0.001, 0.3));
+        }
+
+        await Task.WhenAll(changes);
+    }
+
+    /// <summary>Updates one instance after the other, paced by readiness. With surge, a new instance starts first, except in place of a seed.</summary>
+    public async Task RollAsync(bool surges)
+    {
+        foreach (var old in Wanted.Where(static instance => instance.IsWanted))
+        {
+            if (surges && !IsSeed(old))
+            {
+                await UntilReadyAsync(Add());
+                old.IsWanted = false;
+                Instances.Remove(old);
+                await StopAsync(old);
+                Replace(old);
+            }
+            else
+            {
+                await StopAsync(old);
+                await StartAsync(old);
+                await UntilReadyAsync(old);
+            }
+        }
+    }
+
+    private async Task UntilReadyAsync(Instance instance)
+    {
+        for (var end = World.Time.Now + TimeSpan.FromSeconds(ReadyTimeout); World.Time.Now < end && instance.IsWanted; await World.PassAsync(0.25))
+        {
+            if (instance.Process is { IsRunning: true, Time.IsPaused: false } process && (await process.CheckHealthAsync()).Status != HealthStatus.Unhealthy)
+            {
+                return;
+            }
+        }
+    }
+
+    private NodeProcess Launch(int machine, SimulatedDisk? disk, bool isClient)
+    {
+        World.Note($"n{machine} starts{(isClient ? " as a client" : disk is null ? "" : " with a disk")}");
+        var process = new NodeProcess(World, machine, disk, options => Configure(options, isClient), isClient ? null : _addServices);
+        Registers.Add(process);
+        Messages.AddHandlers(process);
+        foreach (var work in new[] { Store.CountAsync, Store.LockAsync, Messages.SendAsync, Messages.PublishOrSubscribeAsync })
+        {
+            World.Watch(RepeatAsync(process, work));
+        }
+
+        return process;
+    }
+
+    private void Configure(GossipOptions options, bool isClient)
+    {
+        (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = Layout.Seeds == 0 && !isClient ? Layout.Nodes : 0 });
+        options.EncryptionKeys.Add(_key);
+        foreach (var seed in Enumerable.Range(1, Layout.Seeds))
+        {
+            options.Seeds.Add($"{NodeNetwork.AddressOf(seed)}");
+        }
+
+        if (Layout.Seeds == 0)
+        {
+            options.SeedProviders.Add(SeedProvider.From(_ => new([.. Wanted.Select(static instance => $"{NodeNetwork.AddressOf(instance.Machine)}")])));
+        }
+    }
+
+    private async Task RepeatAsync(NodeProcess process, Func<NodeProcess, Task> work)
+    {
+        while (!process.IsEnding)
+        {
+            await process.PassAsync(IsIdle ? 5 : World.Between(0.01, 0.4 * Layout.Nodes));
+            try
+            {
+                await (process.IsRunning && !IsIdle ? work(process) : Task.CompletedTask);
+            }
+            catch (GossipException)
+            {
+                // A call may fail during faults. The checks judge what has succeeded.
+            }
+        }
+    }
+}

@@ -1,0 +1,32 @@
+namespace Gossip.World;
+
+/// <summary>How a cluster is configured.</summary>
+/// <param name="Nodes">The number of members at the start.</param>
+/// <param name="Seeds">How many of the first machines are the seeds. With 0, the platform lists all instances, and <c>InitialNodes</c> is set.</param>
+/// <param name="Directories">Which instances have a data directory.</param>
+internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Directories.None);
+
+internal enum Directories
+{
+    None,
+    Some,
+    All,
+}
+
+/// <summary>A place for a member: a machine, with its disk if it has one.</summary>
+internal sealed class Instance(int machine, SimulatedDisk? disk)
+{
+    public int Machine { get; set; } = machine;
+
+    public SimulatedDisk? Disk { get; set; } = disk;
+
+    /// <summary>The latest process, which may have ended.</summary>
+    public NodeProcess Process { get; set; } = null!;
+
+    public GossipNode Node => Process.Node;
+
+    /// <summary>Whether the platform keeps it running. False after it was scaled away.</summary>
+    public bool IsWanted { get; set; } = true;
+
+    public override string ToString() => $"n{Machine}";
+}

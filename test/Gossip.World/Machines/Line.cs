@@ -1,0 +1,74 @@
+using Gossip.Primitives;
+using Gossip.Transport;
+
+namespace Gossip.World;
+
+/// <summary>A connection between two processes.</summary>
+internal sealed class Line
+{
+    private readonly Wire _there;
+    private readonly Wire _back;
+
+    public Line(NodeNetwork network, ProcessTransport dialler, ProcessTransport dialled)
+    {
+        (_there, _back) = (new Wire(network, dialler.Machine, dialled.Machine), new Wire(network, dialled.Machine, dialler.Machine));
+        (Near, Far) = (new LineEnd(dialler, dialled.LocalEndpoint, _back, _there), new LineEnd(dialled, dialler.LocalEndpoint, _there, _back));
+    }
+
+    /// <summary>The end of the process that dialled.</summary>
+    public LineEnd Near { get; }
+
+    /// <summary>The end of the other process.</summary>
+    public LineEnd Far { get; }
+
+    public bool IsOver => Near.IsClosed && Far.IsClosed;
+
+    public void Break()
+    {
+        _there.Break();
+        _back.Break();
+    }
+
+    public void Release()
+    {
+        _there.Release();
+        _back.Release();
+    }
+}
+
+/// <summary>The socket of one process on a <see cref="Line"/>.</summary>
+internal sealed class LineEnd(ProcessTransport owner, NodeEndpoint remote, Wire input, Wire output) : IByteLink
+{
+    public ProcessTransport Owner => owner;
+
+    public NodeEndpoint RemoteEndpoint => remote;
+
+    public bool IsClosed { get; private set; }
+
+    public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await input.ReadAsync(buffer, cancellationToken);
+        }
+        finally
+        {
+            await owner.Time.Running;
+        }
+    }
+
+    public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) => output.WriteAsync(bytes, cancellationToken);
+
+    public ValueTask CompleteAsync(CancellationToken cancellationToken)
+    {
+        output.End();
+        return default;
+    }
+
+    public void Dispose()
+    {
+        IsClosed = true;
+        output.End();
+        input.Abandon();
+    }
+}

@@ -1,0 +1,127 @@
+using System.Net.Sockets;
+using Gossip.Primitives;
+using Gossip.Transport;
+
+namespace Gossip.World;
+
+/// <summary>The datagrams and connections between numbered machines, with their faults.</summary>
+internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, HappeningCounts counts)
+{
+    /// <summary>192.0.2.0, which is reserved for examples (RFC 5737). No socket is opened.</summary>
+    private const uint FirstAddress = 0xC000_0200;
+
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromMilliseconds(3);
+
+    /// <summary>The time after which Linux repeats the first packet of a connection.</summary>
+    private static readonly TimeSpan DialRetry = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<int, ProcessTransport> _listening = [];
+    private readonly List<(int From, int To)> _cuts = [];
+    private readonly HashSet<(int From, int To)> _walls = [];
+    private readonly HashSet<int> _gone = [];
+    private readonly List<Line> _lines = [];
+
+    public VirtualTime Time => time;
+
+    public HappeningCounts Counts => counts;
+
+    /// <summary>Changes the frames that processes write, as a planted bug does.</summary>
+    public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? Rewrite { get; set; }
+
+    /// <summary>The share of the datagrams that are lost.</summary>
+    public double Loss { get; set; }
+
+    public static NodeEndpoint AddressOf(int machine) => NodeEndpoint.FromIpv4(FirstAddress + (uint)machine, GossipAddress.DefaultPort);
+
+    public void Listen(ProcessTransport process) => _listening.Add(process.Machine, process);
+
+    public void StopListening(ProcessTransport process) => _ = _listening.GetValueOrDefault(process.Machine) == process && _listening.Remove(process.Machine);
+
+    /// <summary>Ends a process: its connections close, and dials to it are refused.</summary>
+    public void Remove(ProcessTransport process)
+    {
+        StopListening(process);
+        foreach (var end in _lines.SelectMany(static line => new[] { line.Near, line.Far }).Where(end => end.Owner == process))
+        {
+            end.Dispose();
+        }
+    }
+
+    /// <summary>Takes a machine away for good, so that packets to it get no answer at all.</summary>
+    public void Retire(int machine) => _gone.Add(machine);
+
+    /// <summary>Drops all packets from one machine to another without an error. The bytes of a connection arrive after the cut. Cuts can overlap.</summary>
+    public void Cut(int from, int to) => _cuts.Add((from, to));
+
+    public bool IsCut(int from, int to) => _cuts.Contains((from, to)) || _gone.Contains(to);
+
+    /// <summary>One machine cannot dial the other one, as through a firewall or NAT. Connections in the other direction still work.</summary>
+    public void Wall(int from, int to)
+    {
+        _walls.Add((from, to));
+        _lines.FindAll(line => (line.Near.Owner.Machine, line.Far.Owner.Machine) == (from, to)).ForEach(static line => line.Break());
+    }
+
+    public void Heal(int from, int to)
+    {
+        _cuts.Remove((from, to));
+        _lines.ForEach(static line => line.Release());
+    }
+
+    public void Heal()
+    {
+        _cuts.Clear();
+        _lines.ForEach(static line => line.Release());
+    }
+
+    /// <summary>Draws the time that bytes take to arrive.</summary>
+    public TimeSpan Delay() => TimeSpan.FromTicks(1 + random.NextTicks(LongestDelay.Ticks));
+
+    /// <summary>Breaks one of the connections. Bytes on their way are lost.</summary>
+    public void BreakOne()
+    {
+        _lines.RemoveAll(static line => line.IsOver);
+        if (_lines.Count > 0)
+        {
+            counts.Count(Happening.Broken);
+            _lines[random.Next(_lines.Count)].Break();
+        }
+    }
+
+    /// <summary>Sends a datagram. Its sender never learns of a loss.</summary>
+    public bool Send(int from, NodeEndpoint to, byte[] datagram)
+    {
+        if (!IsCut(from, MachineOf(to)) && random.NextDouble() >= Loss)
+        {
+            time.After(Delay(), () => _listening.GetValueOrDefault(MachineOf(to))?.Receive(AddressOf(from), datagram));
+        }
+
+        return true;
+    }
+
+    public async ValueTask<IByteLink> DialAsync(ProcessTransport from, NodeEndpoint address, CancellationToken cancellationToken)
+    {
+        var to = MachineOf(address);
+        while (IsCut(from.Machine, to) || IsCut(to, from.Machine) || _walls.Contains((from.Machine, to)))
+        {
+            counts.Count(Happening.DialLost);
+            await Task.Delay(DialRetry, from.Time, cancellationToken);
+        }
+
+        await Task.Delay(TimeSpan.FromMilliseconds(1) + Delay() + Delay(), from.Time, cancellationToken);
+        if (from.IsUnplugged || !_listening.TryGetValue(to, out var listener))
+        {
+            counts.Count(Happening.DialRefused);
+            throw new SocketException((int)SocketError.ConnectionRefused);
+        }
+
+        var line = new Line(this, from, listener);
+        _lines.RemoveAll(static line => line.IsOver);
+        _lines.Add(line);
+        counts.Count(Happening.Connected);
+        listener.Accept(line.Far);
+        return line.Near;
+    }
+
+    private static int MachineOf(NodeEndpoint address) => (int)(address.Ipv4Bits - FirstAddress);
+}

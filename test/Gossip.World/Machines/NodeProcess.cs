@@ -1,0 +1,112 @@
+using System.Diagnostics.CodeAnalysis;
+using Gossip.Node;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.World;
+
+/// <summary>One run of an application: a host with a node, from its start until its stop or crash.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "The node disposes its transport, and the token source has no timer.")]
+internal sealed class NodeProcess : IHostLifetime
+{
+    private readonly NodeWorld _world;
+    private readonly IHost _host;
+    private readonly ProcessTransport _transport;
+    private readonly CancellationTokenSource _crashed = new();
+    private readonly TaskCompletionSource _mustEnd = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public NodeProcess(NodeWorld world, int machine, SimulatedDisk? disk, Action<GossipOptions> configure, Action<IServiceCollection>? addServices = null)
+    {
+        (_world, Machine, Disk, Time, StartedAt) = (world, machine, disk, new ProcessTime(world.Time), world.Time.Now);
+        _transport = new ProcessTransport(world.Network, machine, Time);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton<ILoggerFactory>(new ProcessLog(world, this)).AddGossip(options =>
+        {
+            (options.ClusterName, options.BindAddress, options.Network) = ("simulated", $"{NodeNetwork.AddressOf(machine)}", _transport);
+            options.Machine = new SimulatedMachine(Time, world.Random.NextUInt64(), (store, isOpening) => disk!.WaitAsync(store, isOpening, Time, _crashed.Token));
+            configure(options);
+            options.Table?.DataDirectory = disk?.Folder;
+            (_transport.StreamOnly, _transport.Listens) = (options.TcpOnly || options.Client, !options.Client);
+        });
+        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan); // it counts real time
+        addServices?.Invoke(builder.Services);
+        _host = builder.Build();
+        Node = Get<GossipNode>();
+        world.Processes.Add(this);
+        world.Watch(Ended = world.IsOver ? Task.CompletedTask : Task.Run(LiveAsync));
+    }
+
+    public int Machine { get; }
+
+    public SimulatedDisk? Disk { get; }
+
+    public ProcessTime Time { get; }
+
+    public GossipNode Node { get; }
+
+    public TimeSpan StartedAt { get; }
+
+    /// <summary>When the host's start returned, or null.</summary>
+    public TimeSpan? RunningSince { get; private set; }
+
+    /// <summary>Whether the process has crashed or has been asked to stop.</summary>
+    public bool IsEnding => _mustEnd.Task.IsCompleted;
+
+    public bool HasCrashed => _crashed.IsCancellationRequested;
+
+    public bool IsRunning => RunningSince is not null && !IsEnding;
+
+    /// <summary>Completes when the process has released its address and its files.</summary>
+    public Task Ended { get; }
+
+    public T Get<T>()
+        where T : notnull => _host.Services.GetRequiredService<T>();
+
+    public async Task<HealthReportEntry> CheckHealthAsync() => (await Get<HealthCheckService>().CheckHealthAsync(static check => check.Name == "gossip")).Entries["gossip"];
+
+    public Task PassAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Time);
+
+    public Task StopAsync()
+    {
+        _mustEnd.TrySetResult();
+        return Ended;
+    }
+
+    /// <summary>Ends the process at once. None of its later packets or votes has an effect.</summary>
+    public void Crash()
+    {
+        _transport.Unplug();
+        _mustEnd.TrySetResult();
+        _crashed.Cancel();
+        Time.Resume();
+    }
+
+    public override string ToString() => $"n{Machine}";
+
+    Task IHostLifetime.WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostLifetime.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private async Task LiveAsync()
+    {
+        try
+        {
+            await _host.StartAsync(_crashed.Token);
+            RunningSince = _world.Time.Now;
+            await _mustEnd.Task;
+            await Time.Running;
+            await _host.StopAsync(_crashed.Token);
+        }
+        catch (Exception) when (HasCrashed)
+        {
+            // A real process would not have got so far.
+        }
+
+        await Node.StopAsync(_crashed.Token);
+        await ((IAsyncDisposable)_host).DisposeAsync();
+        _transport.Unplug();
+        Disk?.TearWrites();
+    }
+}

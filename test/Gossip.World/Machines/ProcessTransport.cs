@@ -1,0 +1,87 @@
+using Gossip.Primitives;
+using Gossip.Transport;
+
+namespace Gossip.World;
+
+/// <summary>The port of a process. Connections run through the library's own framing, queues and timeouts, on simulated links.</summary>
+internal sealed class ProcessTransport : ITransport, IVirtualNetwork
+{
+    private readonly NodeNetwork _network;
+    private readonly SocketTransport _connections;
+    private ITransportSink? _sink;
+
+    public ProcessTransport(NodeNetwork network, int machine, ProcessTime time)
+    {
+        (_network, Machine, Time) = (network, machine, time);
+        _connections = SocketTransport.Bind(
+            new TransportOptions { BindEndpoint = LocalEndpoint, DialOnly = true, TimeProvider = time, Dialer = peer => new Dial(this, peer) });
+    }
+
+    public int Machine { get; }
+
+    public ProcessTime Time { get; }
+
+    public NodeEndpoint LocalEndpoint => NodeNetwork.AddressOf(Machine);
+
+    public bool StreamOnly { get; set; }
+
+    public bool Listens { get; set; }
+
+    public bool IsUnplugged { get; private set; }
+
+    public ITransport Bind(NodeEndpoint endpoint) => this;
+
+    public void Start(ITransportSink sink)
+    {
+        _connections.Start(_sink = sink);
+        if (Listens && !IsUnplugged)
+        {
+            _network.Listen(this);
+        }
+    }
+
+    /// <summary>Closes the port and the connections, as the system does when a process ends.</summary>
+    public void Unplug()
+    {
+        IsUnplugged = true;
+        _network.Remove(this);
+    }
+
+    public void Receive(NodeEndpoint from, byte[] datagram) => Time.Run(() => _sink!.OnDatagram(from, datagram));
+
+    public void Accept(IByteLink link) => Time.Run(() => _ = _connections.Accept(link));
+
+    public bool TrySendDatagram(in NodeEndpoint to, ReadOnlySpan<byte> packet) =>
+        StreamOnly ? TrySendFrame(to, packet) : IsUnplugged || _network.Send(Machine, to, packet.ToArray());
+
+    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => _connections.TrySendFrame(to, packet);
+
+    public bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => _connections.TrySendFrameWithoutFlush(to, packet);
+
+    public void Flush(in NodeEndpoint to) => _connections.Flush(to);
+
+    public bool IsReceivingFrom(in NodeEndpoint peer) => _connections.IsReceivingFrom(peer);
+
+    public ValueTask SendFrameAsync(NodeEndpoint to, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken) =>
+        _connections.SendFrameAsync(to, packet, cancellationToken);
+
+    public void BindConnection(ITransportConnection connection, in NodeEndpoint peer) => _connections.BindConnection(connection, peer);
+
+    public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) => _connections.Disconnect(peer, keep, reason);
+
+    public async ValueTask DisposeAsync()
+    {
+        _network.StopListening(this);
+        await _connections.DisposeAsync();
+    }
+
+    private sealed class Dial(ProcessTransport from, NodeEndpoint to) : ILinkOpening
+    {
+        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => from._network.DialAsync(from, to, cancellationToken);
+
+        public void Dispose()
+        {
+            // The caller owns the link.
+        }
+    }
+}

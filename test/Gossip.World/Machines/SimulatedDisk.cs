@@ -1,0 +1,61 @@
+using Gossip.Agreement;
+using Gossip.Primitives;
+
+namespace Gossip.World;
+
+/// <summary>
+/// A data directory whose accesses take simulated time, so that a crash can lose or tear a write. The files are real, and in memory where the system offers
+/// that, so the library's own code reads and writes them.
+/// </summary>
+internal sealed class SimulatedDisk(SeededRandom random)
+{
+    private const int LongestWriteMilliseconds = 4;
+
+    private readonly List<string> _writing = [];
+
+    public string Folder { get; } = Path.Combine(Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath(), $"gossip-world-{Guid.NewGuid():N}");
+
+    /// <summary>How long an existing lock store takes to open, as a large one does.</summary>
+    public TimeSpan OpeningTime { get; set; }
+
+    public bool IsWriting => _writing.Count > 0;
+
+    public async Task WaitAsync(string store, bool isOpening, TimeProvider time, CancellationToken crashed)
+    {
+        if (isOpening)
+        {
+            await Task.Delay(store != Folder && Directory.Exists(store) ? OpeningTime : TimeSpan.Zero, time, crashed);
+            return;
+        }
+
+        _writing.Add(store);
+        await Task.Delay(TimeSpan.FromMilliseconds(1 + random.Next(LongestWriteMilliseconds)), time, crashed);
+        _writing.Remove(store);
+    }
+
+    /// <summary>Leaves a part of each write that a crash has interrupted. Call it when the process has closed its files.</summary>
+    public void TearWrites()
+    {
+        foreach (var log in _writing.Distinct().SelectMany(static store => Directory.GetFiles(store, "log-*")))
+        {
+            var (bytes, end, next) = (File.ReadAllBytes(log), 0, 0L);
+            while (LogFrame.TryRead(bytes.AsSpan(end), out var sequence, out var payload))
+            {
+                (end, next) = (end + LogFrame.HeaderSize + payload.Length, sequence + 1);
+            }
+
+            var frame = LogFrame.Encode(next, DirectoryStore.Encode([new PromiseRecord(default)]));
+            File.WriteAllBytes(log, [.. bytes[..end], .. frame[..random.Next(frame.Length)]]);
+        }
+
+        _writing.Clear();
+    }
+
+    public void Delete()
+    {
+        if (Directory.Exists(Folder))
+        {
+            Directory.Delete(Folder, recursive: true);
+        }
+    }
+}

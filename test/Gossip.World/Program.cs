@@ -1,0 +1,34 @@
+using Gossip.Simulation.Messages;
+using Gossip.World;
+
+FixedHashes.Demand();
+LonePool.Demand();
+var campaign = new Campaign(showsLog: args.Contains("--log"));
+return await Task.Run(() => PlayAsync([.. args.Where(static argument => argument != "--log")]));
+
+Task<int> PlayAsync(string[] command) => command switch
+{
+    ["deployments", var first, var count] => PlaySeedsAsync(first, count, "deployments {0} 1", RandomDeployment.PlayAsync),
+    ["messages", var first, var count] => PlaySeedsAsync(first, count, "messages {0} 1", world => MessagingRun.PlayAsync(world, null), MessagingRun.CheckVariety),
+    ["messages", var first, var count, var bug] when Plant.All.TryGetValue(bug, out var plant) =>
+        PlaySeedsAsync(first, count, $"messages {{0}} 1 {bug}", world => MessagingRun.PlayAsync(world, plant())),
+    ["scripts"] => campaign.PlayAsync(Scripts.All.Select(static script => new Play($"scripts {script.Key}", 1, script.Value))),
+    ["scripts", var name] when Scripts.All.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"scripts {name}", 1, script)]),
+    _ => ExplainAsync(),
+};
+
+Task<int> PlaySeedsAsync(string first, string count, string command, Func<NodeWorld, Task> play, Func<int, HappeningCounts, string?>? check = null) =>
+    ushort.TryParse(count, out var seeds) && uint.TryParse(first, out var start)
+        ? campaign.PlayAsync(Enumerable.Range(0, seeds).Select(i => start + (ulong)i).Select(seed => new Play(string.Format(null, command, seed), seed, play)), check)
+        : ExplainAsync();
+
+static async Task<int> ExplainAsync()
+{
+    await Console.Error.WriteLineAsync($"""
+        Runs whole nodes in simulated time. --log prints the nodes' logs.
+          deployments FIRST COUNT      random deployments and faults, one for each seed
+          messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
+          scripts [NAME]               all scripts, or one of: {string.Join(", ", Scripts.All.Keys)}
+        """);
+    return 2;
+}
