@@ -13,6 +13,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
 {
     private const string Released = "aaeff4e"; // version 0.1
     private const string ReleasedWithStore = "09ecb2bd"; // version 0.2
+    private const string ReleasedWithShares = "787626ae"; // version 0.3
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -51,10 +52,12 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         }
     }
 
-    [Fact]
-    public async Task Nodes_of_0_2_share_locks_and_the_store_and_are_replaced_one_by_one()
+    [Theory]
+    [InlineData(ReleasedWithStore)]
+    [InlineData(ReleasedWithShares)]
+    public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
-        var (assembly, key) = (await source.GetAssemblyAsync(ReleasedWithStore), GossipKeys.Generate());
+        var (assembly, key) = (await source.GetAssemblyAsync(commit), GossipKeys.Generate());
         await using var cluster = new LocalCluster();
         await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, key);
         await using var second = await ReleasedNode.StartAsync(assembly, cluster.Name, key, first.Address);
