@@ -158,7 +158,11 @@ internal sealed class Roster(EntryTable table, int copies)
         if (id != Round.Id)
         {
             table.BeginRound(id);
-            _isJournalPartial |= id != Round.None && _hasHeardOfWrites;
+            if (id != Round.None && _hasHeardOfWrites && !_isJournalPartial)
+            {
+                OnJournalPartial();
+            }
+
             Round = id == Round.None ? Round with { Id = id } : CreateRound(id);
         }
 
@@ -166,6 +170,19 @@ internal sealed class Roster(EntryTable table, int copies)
         {
             Round = Round with { IsSettled = !Round.IsSettled };
             _history.RemoveAll(past => Round.IsSettled && !past.HasSameOwners(Round));
+        }
+    }
+
+    /// <summary>
+    /// The nodes that this one has seen so far learn of the earlier writes as it did, from their writers. As strangers, they would drop all entries if
+    /// this node's status reached them only after this round has begun.
+    /// </summary>
+    private void OnJournalPartial()
+    {
+        _isJournalPartial = true;
+        foreach (var peer in _peers.Values)
+        {
+            peer.IsStranger = false;
         }
     }
 
@@ -234,7 +251,7 @@ internal sealed class Roster(EntryTable table, int copies)
 
         public bool HasLostWitness { get; set; }
 
-        /// <summary>Whether it has never been told of this node's writes.</summary>
+        /// <summary>Whether it may lack writes from before this node came.</summary>
         public bool IsStranger { get; set; } = true;
     }
 }
