@@ -17,6 +17,7 @@ const int BarWidth = 40;
 var promptly = TimeSpan.FromSeconds(2); // generous, for busy machines
 var checklist = new Checklist();
 var folder = Directory.CreateTempSubdirectory("gossip-streams-");
+var copy = Path.Combine(folder.FullName, "copy"); // the receiver chooses the path, because a sender's name could lead anywhere
 
 await using var sender = await StartAsync(null);
 await using var receiver = await StartAsync(sender.View.Local.Address.ToString());
@@ -25,13 +26,12 @@ await sender.WaitForMembersAsync(2);
 // Writes the received bytes to a file until the sender completes its output, and answers with their hash.
 using var copying = receiver.Streams.Handle(Copy, async (stream, token) =>
 {
-    var path = Path.Combine(folder.FullName, stream.Headers["name"]);
-    await using (var file = File.Create(path))
+    await using (var file = File.Create(copy))
     {
         await stream.Input.CopyToAsync(file, token);
     }
 
-    await stream.Output.WriteAsync(await HashAsync(path), token);
+    await stream.Output.WriteAsync(await HashAsync(copy), token);
 });
 using var answering = receiver.Messages.HandleRequest(Question, static (context, _) => new(context.Payload));
 using var endless = receiver.Streams.Handle(Endless, static async (stream, token) =>
@@ -46,7 +46,7 @@ try
 {
     var original = Path.Combine(folder.FullName, "original");
     await WriteRandomAsync(original);
-    await CopyAsync(original, "copy");
+    await CopyAsync(original);
 }
 finally
 {
@@ -88,11 +88,10 @@ await using (var broken = await sender.Streams.OpenAsync(receiver.Id, Endless))
 checklist.Check("all closed", await Checklist.WhenAsync(() => sender.Streams.Count + receiver.Streams.Count == 0), "no stream is open");
 return checklist.Conclude();
 
-async Task CopyAsync(string original, string name)
+async Task CopyAsync(string original)
 {
     var start = Stopwatch.GetTimestamp();
-    var options = new StreamOptions { Headers = new Dictionary<string, string> { ["name"] = name } };
-    await using var stream = await sender.Streams.OpenAsync(receiver.Id, Copy, options);
+    await using var stream = await sender.Streams.OpenAsync(receiver.Id, Copy);
     var sending = SendAsync(original, stream.Output);
 
     // The transfer does not hold up messages, because streams may fill only a small part of the connection's queue.
@@ -109,7 +108,7 @@ async Task CopyAsync(string original, string name)
     var took = Stopwatch.GetElapsedTime(start);
     var answer = new MemoryStream();
     await stream.Input.CopyToAsync(answer); // this side's output is complete, but the other direction is still open
-    checklist.Check("copied", new FileInfo(Path.Combine(folder.FullName, name)).Length == Size, $"{Size >> 20} MiB in {took.TotalSeconds:0.0} s");
+    checklist.Check("copied", new FileInfo(copy).Length == Size, $"{Size >> 20} MiB in {took.TotalSeconds:0.0} s");
     checklist.Check("meanwhile", questions > 0 && slowest < promptly, $"{questions} questions were answered, the slowest in {slowest.TotalMilliseconds:0} ms");
     var hash = await HashAsync(original);
     checklist.Check("half-closed", answer.ToArray().AsSpan().SequenceEqual(hash), $"the answer came after the last byte: SHA-256 {Convert.ToHexStringLower(hash)[..16]}…");
