@@ -61,7 +61,7 @@ async Task CheckAsync(string step, IHost host, HealthStatus wanted)
 static IHost Build(string address, string[] seeds, TableOptions? table)
 {
     var builder = Host.CreateApplicationBuilder();
-    builder.Logging.ClearProviders();
+    builder.Logging.SetMinimumLevel(LogLevel.Error).AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None); // checks fail on purpose
     builder.AddGossip(options =>
     {
         options.ClusterName = "health";

@@ -36,7 +36,9 @@ internal static class SiloHost
     private static IHost Build(SiloSettings settings)
     {
         var builder = Host.CreateApplicationBuilder();
-        builder.Logging.ClearProviders();
+        builder.Logging.ClearProviders().SetMinimumLevel(LogLevel.Error)
+            .AddConsole(static options => options.LogToStandardErrorThreshold = LogLevel.Trace) // standard output carries the answers
+            .AddFilter("Orleans", LogLevel.None).AddFilter("Orleans.Clustering.Gossip", LogLevel.Error); // Orleans reports each silo that the tour kills
         builder.UseOrleans(silo => silo
             .Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (settings.ClusterId, "orleans-complete-sample"))
             .ConfigureEndpoints(IPAddress.Loopback, settings.SiloPort, settings.GatewayPort)

@@ -71,7 +71,7 @@ static GossipNode NodeOf(IHost application) => application.Services.GetRequiredS
 static async Task<WebApplication> StartAsync(int port, string url, string? seed, string token)
 {
     var builder = WebApplication.CreateSlimBuilder();
-    builder.Logging.ClearProviders();
+    builder.Logging.SetMinimumLevel(LogLevel.Error);
     builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
     builder.AddGossip(options => Configure(options, url, seed, token));
     var application = builder.Build();

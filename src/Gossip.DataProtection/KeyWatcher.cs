@@ -18,7 +18,11 @@ internal sealed class KeyWatcher(IGossipStore store, ClusterKeyManager keys, IKe
                 RenewIf(true);
             }
         }
-        catch (GossipStoppedException)
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // A host that is disposed without a stop would log this as a failure.
+        }
+        catch (GossipException e) when (e is GossipStoppedException or GossipStateException { State: GossipNodeState.Stopping or GossipNodeState.Stopped })
         {
             // The node can stop before this service.
         }

@@ -51,6 +51,18 @@ internal sealed partial class NotificationBus : BackgroundService
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        try
+        {
+            await WatchReturnsAsync(stoppingToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // A host that is disposed without a stop would log this as a failure.
+        }
+    }
+
+    private async Task WatchReturnsAsync(CancellationToken stoppingToken)
+    {
         Dictionary<NodeId, long> deaths = [];
         await foreach (var change in _members.WatchAsync(stoppingToken).ConfigureAwait(false))
         {

@@ -53,7 +53,8 @@ internal sealed partial class ScheduleRunner(
             {
                 await locks.LeadAsync(Key, LeadAsync, options: null, stoppingToken).ConfigureAwait(false);
             }
-            catch (Exception e) when (stoppingToken.IsCancellationRequested || e is GossipStateException { State: GossipNodeState.Stopped })
+            catch (Exception e) when (stoppingToken.IsCancellationRequested
+                || e is GossipStateException { State: GossipNodeState.Stopping or GossipNodeState.Stopped })
             {
                 return;
             }
@@ -74,6 +75,10 @@ internal sealed partial class ScheduleRunner(
 
     [LoggerMessage(952, LogLevel.Error, "The schedule '{Name}' cannot use its entry '{Key}' of the store, and tries again. It starts no job meanwhile.")]
     private static partial void LogBroken(ILogger logger, string name, string key, Exception error);
+
+    [LoggerMessage(
+        953, LogLevel.Warning, "The job of the schedule '{Name}' was cancelled for {Time}, because this node stops leading. That occurrence is not repeated.")]
+    private static partial void LogCancelled(ILogger logger, string name, DateTimeOffset time);
 
     private async Task LeadAsync(GossipLock leadership, CancellationToken cancellationToken)
     {
@@ -121,6 +126,7 @@ internal sealed partial class ScheduleRunner(
             }
             catch (CoordinationUnavailableException e)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 LogBroken(logger, name, Key, _failure = e);
                 await Task.Delay(RetryPause, time, cancellationToken).ConfigureAwait(false);
             }
@@ -134,6 +140,12 @@ internal sealed partial class ScheduleRunner(
         {
             await job(occurrence, cancellationToken).ConfigureAwait(false);
             _failure = null;
+        }
+        catch (Exception e) when (cancellationToken.IsCancellationRequested
+            && e is OperationCanceledException or ObjectDisposedException or LockLostException or GossipStoppedException or GossipStateException)
+        {
+            _failure = e;
+            LogCancelled(logger, name, occurrence.Time);
         }
 #pragma warning disable CA1031 // the application's job must not end its schedule
         catch (Exception e)

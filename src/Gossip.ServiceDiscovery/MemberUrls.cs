@@ -43,9 +43,16 @@ internal sealed class MemberUrls : BackgroundService
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        await foreach (var _ in _members.WatchAsync(stoppingToken).ConfigureAwait(false))
+        try
         {
-            SignalIfChanged();
+            await foreach (var _ in _members.WatchAsync(stoppingToken).ConfigureAwait(false))
+            {
+                SignalIfChanged();
+            }
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // A host that is disposed without a stop would log this as a failure.
         }
     }
 

@@ -104,6 +104,10 @@ internal sealed partial class UrlPublisher(
                 await (isReady == wasReady ? Task.CompletedTask : OfferAsync(isReady ? urls : [], stopping)).ConfigureAwait(false);
                 wasReady = isReady;
             }
+            catch (GossipStateException e) when (e.State is GossipNodeState.Stopping or GossipNodeState.Stopped)
+            {
+                return; // the node can stop before this service
+            }
             catch (GossipException e)
             {
                 LogNotPublished(logger, e);

@@ -42,6 +42,9 @@ internal sealed class TestProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Asserts on the <see cref="Output"/> at disposal.</summary>
+    public Action<string>? CheckOutput { get; set; }
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public static TestProcess Start(string program, params string[] arguments) => Start(new ProcessStartInfo(program, arguments));
@@ -173,13 +176,15 @@ internal sealed class TestProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (!HasExited)
+        var beforeKill = HasExited ? null : Output; // children that die one by one may complain about each other
+        if (beforeKill is not null)
         {
             _process.Kill(entireProcessTree: true);
         }
 
         await WaitForExitAsync(null, CancellationToken.None);
         _process.Dispose();
+        CheckOutput?.Invoke(beforeKill ?? Output);
     }
 
     [DllImport("libc", EntryPoint = "kill")]

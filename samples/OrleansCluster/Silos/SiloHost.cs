@@ -58,10 +58,11 @@ internal static class SiloHost
     /// <summary>Sends logs to standard error, because standard output carries the answers to the parent process.</summary>
     internal static void SetUpLogs(ILoggingBuilder logging, bool isWanted)
     {
-        logging.ClearProviders();
-        if (isWanted)
+        logging.ClearProviders().AddConsole(static options => options.LogToStandardErrorThreshold = LogLevel.Trace);
+        if (!isWanted)
         {
-            logging.AddConsole(static options => options.LogToStandardErrorThreshold = LogLevel.Trace);
+            // Orleans reports each silo that the tour kills.
+            logging.SetMinimumLevel(LogLevel.Error).AddFilter("Orleans", LogLevel.None).AddFilter("Orleans.Clustering.Gossip", LogLevel.Error);
         }
     }
 }

@@ -36,7 +36,11 @@ internal sealed class LeaderService<TService>(
             {
                 // StoppingAsync can cancel the token before the host signals ApplicationStopping. The host would then treat this exception as a failure.
             }
-            catch (GossipStateException error) when (error.State == GossipNodeState.Stopped)
+            catch (ObjectDisposedException) when (stoppingToken.IsCancellationRequested)
+            {
+                // A host that is disposed without a stop disposes its services while this one still uses them.
+            }
+            catch (GossipStateException error) when (error.State is GossipNodeState.Stopping or GossipNodeState.Stopped)
             {
                 return;
             }

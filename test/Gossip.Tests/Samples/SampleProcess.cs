@@ -1,9 +1,18 @@
+using Xunit;
+
 namespace Gossip.Tests.Samples;
 
-/// <summary>Starts samples as processes.</summary>
+/// <summary>Starts samples as processes. The test fails if a sample logs an error.</summary>
 internal static class SampleProcess
 {
-    public static TestProcess Start(string sample, params string[] arguments) => TestProcess.Start("dotnet", ["exec", PathOf(sample), .. arguments]);
+    private static readonly string[] ErrorMarks = ["fail: ", "crit: ", "Unhandled exception."];
+
+    public static TestProcess Start(string sample, params string[] arguments)
+    {
+        var process = TestProcess.Start("dotnet", ["exec", PathOf(sample), .. arguments]);
+        process.CheckOutput = output => Assert.False(ErrorMarks.Any(mark => output.Contains(mark, StringComparison.Ordinal)), $"{sample} has logged an error:\n{output}");
+        return process;
+    }
 
     /// <summary>Gets the built assembly of a sample.</summary>
     public static string PathOf(string sample)
