@@ -81,7 +81,7 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
 
         try
         {
-            var isForgotten = await node.ForgetAsync(id, context.RequestAborted).ConfigureAwait(false);
+            var isForgotten = await node.RequestForgetAsync(id, context.RequestAborted).ConfigureAwait(false);
             context.Response.StatusCode = isForgotten ? StatusCodes.Status204NoContent : StatusCodes.Status409Conflict;
         }
         catch (RequestRefusedException)

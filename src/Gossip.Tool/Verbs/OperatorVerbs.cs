@@ -18,7 +18,7 @@ internal static class OperatorVerbs
         {
             var node = await call.JoinAsync();
             var member = call.FindMember(node, call.Get(name));
-            if (!await node.ForgetAsync(member.Id, call.Token))
+            if (!await node.RequestForgetAsync(member.Id, call.Token))
             {
                 throw new ToolException(
                     ExitCode.Failed, $"{member.Name} was not removed, because it is neither dead nor has it left. Stop it first, or use `gossip leave`.");

@@ -21,10 +21,19 @@ public sealed partial class GossipNode
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>True if the member was known and was either dead or had left.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
+    /// <remarks>
+    /// A client asks the members. If none answers, or none has <see cref="GossipOptions.AllowUpdates"/>, the client changes only its own view, and logs a
+    /// warning. <see cref="RequestForgetAsync"/> throws instead.
+    /// </remarks>
+    public Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken = default) => _removals.ForgetAsync(id, cancellationToken);
+
+    /// <summary>Removes a dead member as <see cref="ForgetAsync"/> does, but never from a client's view alone.</summary>
+    /// <inheritdoc cref="ForgetAsync" path="/param|/returns"/>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
     /// <exception cref="RequestException">
     /// This node is a client, which must ask the members, and none of them answered, or none has <see cref="GossipOptions.AllowUpdates"/>.
     /// </exception>
-    public Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken = default) => _removals.ForgetAsync(id, cancellationToken);
+    public Task<bool> RequestForgetAsync(NodeId id, CancellationToken cancellationToken = default) => _removals.RequestForgetAsync(id, cancellationToken);
 
     /// <inheritdoc/>
     public Task RequestLeaveAsync(NodeId member, CancellationToken cancellationToken = default) => _leaveRequests.RequestLeaveAsync(member, cancellationToken);

@@ -22,6 +22,24 @@ internal sealed class Removals
     public async Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken)
     {
         _node.GetRunningRuntime(nameof(ForgetAsync));
+        try
+        {
+            if (!_node.SpreadsFacts && await RequestForgetAsync(id, cancellationToken).ConfigureAwait(false))
+            {
+                return true;
+            }
+        }
+        catch (RequestException e)
+        {
+            GossipLog.ForgottenLocally(_node.Logger, id.DisplayName, e.Message);
+        }
+
+        return await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<bool> RequestForgetAsync(NodeId id, CancellationToken cancellationToken)
+    {
+        _node.GetRunningRuntime(nameof(RequestForgetAsync));
         if (_node.SpreadsFacts)
         {
             return await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);

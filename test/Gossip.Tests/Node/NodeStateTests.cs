@@ -192,6 +192,7 @@ public class NodeStateTests
             [nameof(node.JoinAsync)] = () => node.JoinAsync([], Token),
             [nameof(node.LeaveAsync)] = () => node.LeaveAsync(Token),
             [nameof(node.UpdateAsync)] = () => node.UpdateAsync(update => update.AddTag("web"), Token),
+            [nameof(node.RequestForgetAsync)] = () => node.RequestForgetAsync(new NodeId(1), Token),
             [nameof(node.ForgetAsync)] = () => node.ForgetAsync(new NodeId(1), Token),
             [nameof(node.ExplainAsync)] = () => node.ExplainAsync(new NodeId(1), Token),
             [nameof(node.GetHealthScoreAsync)] = () => node.GetHealthScoreAsync(Token),

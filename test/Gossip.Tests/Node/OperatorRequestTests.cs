@@ -46,11 +46,31 @@ public sealed class OperatorRequestTests
         await cluster.KillAsync("b");
         await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
 
-        var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.RunAsync(client.ForgetAsync(dead, Token), Token));
+        var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.RunAsync(client.RequestForgetAsync(dead, Token), Token));
 
         Assert.Contains(nameof(GossipOptions.AllowUpdates), refusal.Message, StringComparison.Ordinal);
         Assert.All(cluster.Nodes.Values, node => Assert.NotNull(node.View.Find(dead)));
         Assert.True(await cluster.RunAsync(cluster["a"].ForgetAsync(dead, Token), Token));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Client_forgets_in_its_own_view_if_no_member_does(bool isAlone)
+    {
+        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options => options.Table = null, cancellationToken: Token);
+        var (client, dead) = (await AddClientAsync(cluster, "tool"), cluster.IdOf("b"));
+        await cluster.KillAsync("b");
+        await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
+        if (isAlone)
+        {
+            cluster.Cut("tool");
+        }
+
+        Assert.True(await cluster.RunAsync(client.ForgetAsync(dead, Token), Token));
+
+        await cluster.UntilAsync(() => client.View.Find(dead) is null, cancellationToken: Token);
+        Assert.NotNull(cluster["a"].View.Find(dead));
     }
 
     [Fact]

@@ -185,6 +185,9 @@ internal static partial class GossipLog
     [LoggerMessage(91, LogLevel.Error, "This node was asked to leave the cluster, but that failed. Stop the process.")]
     public static partial void RequestedLeaveFailed(ILogger logger, Exception error);
 
+    [LoggerMessage(95, LogLevel.Warning, "This client removes {Member} only from its own view, because no member has removed it. {Reason}")]
+    public static partial void ForgottenLocally(ILogger logger, string member, string reason);
+
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]
     public static partial void RequestRefused(ILogger logger, string address, int status, string reason);
 }
