@@ -46,6 +46,7 @@ jobs:
         if: runner.os == 'Linux'
       - run: dotnet build Orleans.Gossip.sln
       - run: dotnet test Orleans.Gossip.sln --no-build --logger trx --results-directory artifacts/test-results
+      - run: dotnet test Orleans.Gossip.sln --no-build --filter "Tier=Real&Category!=Long" --logger trx --results-directory artifacts/test-results
       - run: dotnet pack Orleans.Gossip.sln -c Release -o packages
       - uses: actions/upload-artifact@v5
         if: failure()

@@ -53,7 +53,7 @@ public static class GossipCacheServiceCollectionExtensions
             provider.GetRequiredService<IOptions<GossipCacheOptions>>().Value,
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory),
-            TimeProvider.System));
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
         services.AddHostedService(static provider => provider.GetRequiredService<CacheNode>());
         services.AddHealthChecks().AddCheck<CacheNode>("gossip-cache", tags: ["ready"]);
     }
@@ -62,7 +62,8 @@ public static class GossipCacheServiceCollectionExtensions
     private static void AddAdapters(IServiceCollection services)
     {
         services.AddHybridCache(); // for its options and serializers
-        services.AddSingleton<IBufferDistributedCache>(static provider => new GossipDistributedCache(Cache(provider), TimeProvider.System));
+        services.AddSingleton<IBufferDistributedCache>(
+            static provider => new GossipDistributedCache(Cache(provider), provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
         services.RemoveAll<IDistributedCache>().AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<IBufferDistributedCache>());
         services.RemoveAll<IOutputCacheStore>().AddSingleton<IOutputCacheStore>(static provider => new GossipOutputCacheStore(Cache(provider)));
         services.RemoveAll<HybridCache>().AddSingleton<HybridCache>(static provider => new GossipHybridCache(

@@ -47,7 +47,7 @@ public static class GossipDataProtectionBuilderExtensions
             provider.GetRequiredService<StoreRepository>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.DataProtection"),
-            TimeProvider.System));
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
         services.Replace(ServiceDescriptor.Singleton<IKeyManager>(static provider => provider.GetRequiredService<ClusterKeyManager>()));
         services.AddHostedService<KeyWatcher>();
         services.AddHealthChecks().AddCheck<ClusterKeyManager>("gossip-data-protection", tags: ["ready"]);

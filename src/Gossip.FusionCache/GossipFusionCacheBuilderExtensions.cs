@@ -21,7 +21,7 @@ public static class GossipFusionCacheBuilderExtensions
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.FusionCache"),
-            TimeProvider.System));
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
         builder.Services.AddOptions<GossipOptions>().Validate(
             static node => !node.Client, "FusionCache's backplane works only on members of the cluster. Remove Gossip:Client.");
         builder.Services.AddHostedService(static provider => provider.GetRequiredService<NotificationBus>());

@@ -43,7 +43,7 @@ public static class GossipScheduleServiceCollectionExtensions
             provider.GetRequiredService<IGossipStore>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Schedules"),
-            TimeProvider.System));
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
         services.AddHealthChecks().Add(new HealthCheckRegistration($"gossip-schedule-{name}", Runner, failureStatus: null, tags: null));
         return services.AddSingleton<IHostedService>(Runner);
 

@@ -34,7 +34,7 @@ public static class GossipSignalRBuilderExtensions
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.SignalR"),
-            TimeProvider.System));
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
         services.TryAddSingleton(typeof(IHubPresence<>), typeof(HubPresence<>));
         services.AddHostedService<BackplaneService>();
         services.AddHealthChecks().AddCheck<BackplaneService>("gossip-signalr", tags: ["ready"]);

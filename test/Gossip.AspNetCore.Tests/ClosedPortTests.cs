@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Nodes with both a port and a URL, of which only the URL can be reached.</summary>
+[Real]
 public sealed class ClosedPortTests
 {
     [Fact]

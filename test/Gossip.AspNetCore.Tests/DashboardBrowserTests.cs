@@ -14,6 +14,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Looks at the dashboard with the Chromium of this machine. The long tests leave pictures in <c>artifacts/dashboard</c>.</summary>
+[Real]
 public sealed class DashboardBrowserTests : IAsyncDisposable
 {
     private const string Markup = "<img src=x onerror=alert(1)>";

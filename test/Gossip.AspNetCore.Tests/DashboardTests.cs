@@ -14,6 +14,7 @@ using Xunit;
 
 namespace Gossip.AspNetCore.Tests;
 
+[Real]
 public sealed class DashboardTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -26,6 +27,7 @@ public sealed class DashboardTests
     [InlineData("127.0.0.1", "X-Original-For", HttpStatusCode.Forbidden)]
     [InlineData("127.0.0.1", "X-Real-IP", HttpStatusCode.Forbidden)]
     [InlineData("example.com", null, HttpStatusCode.Forbidden)] // a name that its owner points to this machine
+    [Smoke]
     public async Task Page_without_authorization_is_for_browsers_on_this_machine(string host, string? header, HttpStatusCode expected)
     {
         await using var cluster = await GossipTestCluster.StartAsync("a");

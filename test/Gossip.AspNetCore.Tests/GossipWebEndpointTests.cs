@@ -10,6 +10,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests the HTTP endpoint with nodes that only send requests, and with invalid clients.</summary>
+[Real]
 public sealed class GossipWebEndpointTests
 {
     private static readonly HttpSegment Opening = new(HttpSegmentKind.Open, 0);
@@ -17,6 +18,7 @@ public sealed class GossipWebEndpointTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Smoke]
     public async Task Node_falls_back_to_http_requests_without_WebSocket()
     {
         var cluster = LocalCluster.NewName();
@@ -30,6 +32,7 @@ public sealed class GossipWebEndpointTests
     }
 
     [Fact]
+    [Smoke]
     public async Task Stopped_application_makes_its_node_leave()
     {
         var cluster = LocalCluster.NewName();
@@ -49,6 +52,7 @@ public sealed class GossipWebEndpointTests
     [Theory]
     [InlineData(null, "requires a bearer token")]
     [InlineData("another-token-0123456789", "does not match this node's")]
+    [Smoke]
     public async Task Request_without_the_right_token_is_refused(string? token, string reason)
     {
         await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null);

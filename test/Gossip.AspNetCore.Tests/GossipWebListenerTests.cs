@@ -13,6 +13,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests the listener of a node in a process without a web application.</summary>
+[Real]
 public sealed class GossipWebListenerTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

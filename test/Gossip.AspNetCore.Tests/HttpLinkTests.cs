@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests both sides of an HTTP session over a path that loses, repeats and refuses requests.</summary>
+[Real]
 public sealed class HttpLinkTests
 {
     private const int Bytes = 700_000; // some requests' worth

@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests requests to the HTTP sessions of a server, and their timeouts.</summary>
+[Real]
 public sealed class HttpSessionTests
 {
     private const int Room = 3;

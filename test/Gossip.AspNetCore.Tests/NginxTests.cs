@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests nodes behind nginx with the configuration of docs/discovery.md.</summary>
+[Real]
 public sealed class NginxTests
 {
     [Theory]

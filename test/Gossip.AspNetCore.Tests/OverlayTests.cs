@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.Channels;
+using Gossip.Tests.Messaging;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -9,6 +11,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests nodes with a custom dialer, which connects them in memory by name.</summary>
+[Real]
 public sealed class OverlayTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -85,22 +88,41 @@ public sealed class OverlayTests
     [Fact]
     public async Task Hung_dialer_delays_neither_start_nor_stop()
     {
-        var options = new GossipOptions { ClusterName = LocalCluster.NewName(), Profile = GossipProfile.Local, WebOnly = true, AllowPlaintext = true, Dialer = new Deaf() };
+        var dialer = new Deaf();
+        var options = new GossipOptions { ClusterName = LocalCluster.NewName(), Profile = GossipProfile.Local, WebOnly = true, AllowPlaintext = true, Dialer = dialer };
         options.Web.Address = "ws://ana/";
         options.Seeds.Add("ws://ben/");
-        var node = GossipNode.Create(options);
-        await node.StartAsync(Cancel).InTime();
-        await node.StopAsync(Cancel).InTime();
+        var clock = new TestClock();
+        var node = GossipNode.Create(options, timeProvider: clock);
+        var starting = node.StartAsync(Cancel);
+        await dialer.Dials.NextAsync();
+
+        clock.Advance(TimeSpan.FromSeconds(2)); // the timeout of a dial
+        await starting.InTime();
+
+        _ = node.JoinAsync(["ws://cleo/"], Cancel);
+        await dialer.Dials.NextAsync();
+        await StopAsync(node, clock);
     }
 
     [Fact]
     public async Task Stream_that_ignores_cancellation_does_not_delay_a_stop()
     {
-        var node = await new Overlay().StartAsync(LocalCluster.NewName(), "ana", null);
+        var clock = new TestClock();
+        var node = await new Overlay().StartAsync(LocalCluster.NewName(), "ana", null, clock);
         var accepted = node.AcceptAsync(new Stubborn(), null, CancellationToken.None);
         await Awaiting.UntilAsync(() => node.Runtime.Sockets.Counters.ConnectionsAccepted.Value == 1);
-        await node.StopAsync(Cancel).InTime();
+        await StopAsync(node, clock);
         Assert.True(await accepted.InTime());
+    }
+
+    /// <summary>Stops a node, and lets its clock pass only the 250 ms in which queued frames may be written.</summary>
+    private static async Task StopAsync(GossipNode node, TestClock clock)
+    {
+        var (stopping, flush) = (node.StopAsync(Cancel), TimeSpan.FromMilliseconds(250));
+        await Awaiting.UntilAsync(() => stopping.IsCompleted || clock.HasTimerIn(flush));
+        clock.Advance(flush);
+        await stopping.InTime();
     }
 
     private sealed class UnixDialer(string folder) : IGossipDialer
@@ -131,7 +153,13 @@ public sealed class OverlayTests
 
     private sealed class Deaf : IGossipDialer
     {
-        public ValueTask<Stream?> DialAsync(IPEndPoint? address, Uri? webAddress, CancellationToken cancellationToken) => new(new TaskCompletionSource<Stream?>().Task);
+        public Channel<Uri?> Dials { get; } = Channel.CreateUnbounded<Uri?>();
+
+        public ValueTask<Stream?> DialAsync(IPEndPoint? address, Uri? webAddress, CancellationToken cancellationToken)
+        {
+            Dials.Writer.TryWrite(webAddress);
+            return new(new TaskCompletionSource<Stream?>().Task);
+        }
     }
 
     private sealed class Overlay : IGossipDialer

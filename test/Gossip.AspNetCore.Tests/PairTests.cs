@@ -5,6 +5,7 @@ namespace Gossip.AspNetCore.Tests;
 /// <summary>Tests each pair of transports. The load would delay the probes of other tests, so nothing else runs beside them.</summary>
 [Collection(Name)]
 [CollectionDefinition(Name, DisableParallelization = true)]
+[Real]
 public sealed class PairTests(PairRuns runs) : IClassFixture<PairRuns>
 {
     private const string Name = "pairs";

@@ -12,6 +12,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Applications that stop their web server and their node.</summary>
+[Real]
 public sealed class ServerStopTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -67,7 +67,7 @@ internal sealed class Shop(LocalCluster cluster) : IAsyncDisposable
     {
         var ports = FreePorts.Find(2);
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        builder.Logging.ClearProviders().AddProvider(new TestLog());
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.UseOrleans(silo => silo
             .Configure<ClusterOptions>(static options => (options.ClusterId, options.ServiceId) = (Name, Name))

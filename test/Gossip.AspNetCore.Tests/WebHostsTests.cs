@@ -16,6 +16,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests URLs whose host names only the node's own DNS servers know.</summary>
+[Real]
 public sealed class WebHostsTests
 {
     private const string Name = "ana.gossip.test";

@@ -40,7 +40,7 @@ internal sealed class WebNode : IAsyncDisposable
         var own = port ?? FreePorts.Find(1)[0];
         var url = reachedAt ?? string.Create(CultureInfo.InvariantCulture, $"ws://127.0.0.1:{own}/gossip");
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        builder.Logging.ClearProviders().AddProvider(new TestLog());
         builder.WebHost.UseUrls(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{own}"));
         builder.Services.AddGossip(options =>
         {

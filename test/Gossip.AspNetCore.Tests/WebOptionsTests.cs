@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Tests the validation of the web options.</summary>
+[Real]
 public sealed class WebOptionsTests
 {
     [Theory]

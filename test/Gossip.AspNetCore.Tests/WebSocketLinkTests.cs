@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Nodes that are reached through a web server only, among themselves and with nodes of UDP and TCP.</summary>
+[Real]
 public sealed class WebSocketLinkTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

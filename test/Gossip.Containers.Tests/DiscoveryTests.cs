@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>Tests containers that find each other by one DNS name.</summary>
+[Real]
 public sealed class DiscoveryTests(NodeImage image) : ContainerTest(image)
 {
     [Theory]

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>Tests five nodes that use the table while some are killed, paused, disconnected or restarted.</summary>
+[Real]
 public sealed class FaultTests(NodeImage image) : ContainerTest(image)
 {
     private const int Nodes = 5;

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>Tests nodes with little memory or a full disk while all use the table.</summary>
+[Real]
 public sealed class LimitTests(NodeImage image) : ContainerTest(image)
 {
     private const int Founders = 3;

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>Tests five nodes that use the table while packets between some of them are dropped, in one or both directions.</summary>
+[Real]
 public sealed class PartitionTests(NodeImage image) : ContainerTest(image)
 {
     private const int Nodes = 5;

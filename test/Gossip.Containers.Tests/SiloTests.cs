@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>Tests Orleans silos in containers while grains are called.</summary>
+[Real]
 public sealed class SiloTests(NodeImage image) : ContainerTest(image)
 {
     private const int Silos = 3;
@@ -33,7 +34,7 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         await AwaitActiveAsync(cluster);
         await calls.EndAsync();
 
-        Assert.True(calls.Answered > 0);
+        Assert.True(calls.Answered > calls.Failed, $"{calls.Answered} calls were answered, and {calls.Failed} failed.");
         for (var key = 0; key < GrainCalls.Grains; key++)
         {
             var seen = await Task.WhenAll(cluster.Nodes.Select(silo => silo.TryCallAsync(key, Token)));
@@ -42,10 +43,14 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         }
     }
 
-    /// <summary>Waits until each running silo believes that exactly the running ones are active.</summary>
-    private static Task AwaitActiveAsync(ContainerCluster cluster)
+    /// <summary>Waits until each running silo believes that exactly the running ones are active, and then until every grain answers through each.</summary>
+    private static async Task AwaitActiveAsync(ContainerCluster cluster)
     {
         var running = cluster.Running.ToArray();
-        return ContainerCluster.AwaitAsync(running, static (node, token) => node.TrySilosAsync(token), silos => silos.Count(static silo => silo.Status == "Active") == running.Length);
+        await ContainerCluster.AwaitAsync(running, static (node, token) => node.TrySilosAsync(token), silos => silos.Count(static silo => silo.Status == "Active") == running.Length);
+        foreach (var key in Enumerable.Range(0, GrainCalls.Grains))
+        {
+            await ContainerCluster.AwaitAsync(running, (node, token) => node.TryCallAsync(key, token), static answer => answer is not null);
+        }
     }
 }

@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>Tests random faults for a minute, or for the duration in <c>GOSSIP_SOAK</c>.</summary>
+[Real]
 public sealed class SoakTests(NodeImage image) : ContainerTest(image)
 {
     private const string Option = "GOSSIP_SOAK";

@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>Tests a node that gets little CPU time, the case of the Lifeguard paper. <c>GOSSIP_STARVED</c> sets the duration.</summary>
+[Real]
 public sealed class StarvedTests(NodeImage image) : ContainerTest(image)
 {
     private const string Option = "GOSSIP_STARVED";

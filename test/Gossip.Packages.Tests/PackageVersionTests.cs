@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Packages.Tests;
 
 /// <summary>Tests src/PackageVersion.targets with small repositories. One run of MSBuild numbers them all, because its start costs seconds.</summary>
+[Real]
 public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Workshop>
 {
     private const int Time = 1_700_000_000;

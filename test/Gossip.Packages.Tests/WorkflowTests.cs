@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Packages.Tests;
 
 /// <summary>Checks the workflows of GitHub Actions, without running them.</summary>
+[Real]
 public sealed partial class WorkflowTests
 {
     private static readonly string Folder = Path.Combine(Build.Checkout, ".github", "workflows");

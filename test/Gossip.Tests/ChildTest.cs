@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Gossip.Tests;
 
-/// <summary>Runs an explicit test in a process of its own, because it needs what a whole process shares.</summary>
+/// <summary>Runs an internal method of a test class in a process of its own, because it needs what a whole process shares.</summary>
 internal static class ChildTest
 {
     /// <summary>Runs it with an environment variable.</summary>
@@ -14,13 +14,13 @@ internal static class ChildTest
 
     /// <summary>Runs it with so many descriptors, which a Unix shell limits.</summary>
     public static Task<(int ExitCode, string Output)> RunAsync(Type tests, string method, int descriptors) => RunAsync(new ProcessStartInfo(
-        "/bin/sh", ["-c", $"ulimit -n {descriptors}; exec dotnet exec \"$0\" -explicit only -method \"$1\"", Program, $"{tests.FullName}.{method}"]));
+        "/bin/sh", ["-c", $"ulimit -n {descriptors}; exec dotnet exec \"$0\" child \"$1\" \"$2\"", Program, tests.FullName!, method]));
 
     private static string Program => Path.Combine(AppContext.BaseDirectory, "Gossip.Tests.dll");
 
     private static ProcessStartInfo Command(Type tests, string method, (string Name, string Value) variable)
     {
-        var start = new ProcessStartInfo("dotnet", ["exec", Program, "-explicit", "only", "-method", $"{tests.FullName}.{method}"]);
+        var start = new ProcessStartInfo("dotnet", ["exec", Program, "child", tests.FullName!, method]);
         start.Environment[variable.Name] = variable.Value;
         return start;
     }

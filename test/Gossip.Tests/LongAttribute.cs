@@ -4,7 +4,7 @@ using Xunit.v3;
 namespace Gossip.Tests;
 
 /// <summary>
-/// Marks a long test, or a class of them. It runs where <c>GOSSIP_LONG_TESTS</c> is 1, as in <c>.ci/run</c>, and is skipped elsewhere.
+/// Marks a long test, or a class of them. It runs where <c>GOSSIP_LONG_TESTS</c> is 1, as in <c>.ci/run</c>, and the default run leaves it out.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 internal sealed class LongAttribute : BeforeAfterTestAttribute, ITraitAttribute
@@ -27,7 +27,7 @@ internal sealed class LongAttribute : BeforeAfterTestAttribute, ITraitAttribute
     public static int Size(int sample, int whole) => IsWanted ? whole : sample;
 
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() =>
-        IsPatient ? [new("Category", "Long"), new("Speed", "Slow"), new("Category", "Patient")] : [new("Category", "Long"), new("Speed", "Slow")];
+        [new("Category", "Long"), new("Category", IsPatient ? "Patient" : "Timed"), new("Tier", IsSampled ? "Sampled" : "Real")];
 
     public override void Before(MethodInfo methodUnderTest, IXunitTest test) =>
         Skipping.Unless(IsWanted || IsSampled, $"It takes long. {Switch}=1 runs it.");

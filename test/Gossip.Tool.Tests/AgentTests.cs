@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tool.Tests;
 
 /// <summary>Members that the tool runs.</summary>
+[Real]
 public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.Tool.Tests;
 
+[Real]
 public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster>, IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gossip-tool-backup-");

@@ -3,11 +3,13 @@ using Xunit;
 
 namespace Gossip.Tool.Tests;
 
+[Real]
 public sealed class CoordinationTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Smoke]
     public async Task Store_sets_and_gets_values_under_conditions()
     {
         var set = await cluster.ReadAsync("store", "set", "color", "blue");
@@ -52,6 +54,7 @@ public sealed class CoordinationTests(ToolCluster cluster) : IClassFixture<ToolC
     }
 
     [Fact]
+    [Smoke]
     public async Task Lock_that_is_free_is_taken_without_waiting()
     {
         Assert.Equal(7, (await cluster.RunAsync(["lock", "free", "--wait", "0", "--", .. ExitWith7IfTokenIsAbove(0)])).ExitCode);

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tool.Tests;
 
 /// <summary>Content on its way through the tool's input and output.</summary>
+[Real]
 public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     private const string Order = "{ \"item\": \"thé <3\",\r\n  \"price\": 1.50 }\r\n";

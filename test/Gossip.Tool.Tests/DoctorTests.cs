@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Gossip.Tool.Tests;
 
+[Real]
 public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

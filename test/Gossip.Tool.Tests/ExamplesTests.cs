@@ -8,6 +8,7 @@ using Xunit;
 namespace Gossip.Tool.Tests;
 
 /// <summary>The command lines of the help and of the documentation are valid.</summary>
+[Real]
 public sealed partial class ExamplesTests
 {
     private static readonly Command Root = GossipCommand.CreateRootCommand(new NodeSettings(), isShell: false);

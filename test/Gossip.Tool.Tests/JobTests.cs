@@ -10,6 +10,7 @@ namespace Gossip.Tool.Tests;
 /// <summary>
 /// The commands of <c>lock</c>, <c>leader</c> and <c>agent</c>. All processes of a command write to one pipe, so the end of that pipe shows that none is left.
 /// </summary>
+[Real]
 public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, IDisposable
 {
     /// <summary>Longer than any test waits.</summary>

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.Tool.Tests;
 
+[Real]
 public sealed class KeysTests
 {
     private const string Cluster = "tool-keys";

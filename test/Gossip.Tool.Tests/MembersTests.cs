@@ -3,11 +3,13 @@ using Xunit;
 
 namespace Gossip.Tool.Tests;
 
+[Real]
 public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Smoke]
     public async Task Members_are_a_table_without_the_tool_itself()
     {
         var result = await cluster.RunAsync("members");
@@ -20,6 +22,7 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
     }
 
     [Fact]
+    [Smoke]
     public async Task Members_as_JSON_can_be_filtered_by_tag()
     {
         var members = await cluster.ReadAsync("members", "--tag", "worker");

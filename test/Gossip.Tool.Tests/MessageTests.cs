@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tool.Tests;
 
+[Real]
 public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     private static int _type = MessageTypeNumber.FirstUser;

@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tool.Tests;
 
 /// <summary>The verbs that change other nodes, and the list of silos.</summary>
+[Real]
 public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     private const string SiloKey = "127.0.0.1:12345@7";

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tool.Tests;
 
 /// <summary>The tool as a process of its own, with options in the environment.</summary>
+[Real]
 public sealed class ProcessTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
     [Fact]

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tool.Tests;
 
 /// <summary>Commands that explain a death and recover the table after its majority was lost.</summary>
+[Real]
 public sealed class RecoveryTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

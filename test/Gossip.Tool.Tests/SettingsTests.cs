@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tool.Tests;
 
 /// <summary>Mistakes in files, the environment and <c>--option</c>. No node starts.</summary>
+[Real]
 public sealed class SettingsTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -13,11 +13,13 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests;
 
+[Real]
 public sealed class DataProtectionTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Smoke]
     public async Task Instances_that_start_together_create_one_key()
     {
         await using var cluster = new LocalCluster { StopsAtOnce = true };

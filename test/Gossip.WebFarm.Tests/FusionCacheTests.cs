@@ -12,11 +12,13 @@ using ZiggyCreatures.Caching.Fusion;
 
 namespace Gossip.WebFarm.Tests;
 
+[Real]
 public sealed class FusionCacheTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Smoke]
     public async Task Removal_reaches_the_same_cache_on_another_node_and_no_other_cache()
     {
         await using var cluster = new LocalCluster();

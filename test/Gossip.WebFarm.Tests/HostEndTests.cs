@@ -11,6 +11,7 @@ using ZiggyCreatures.Caching.Fusion;
 namespace Gossip.WebFarm.Tests;
 
 /// <summary>A host with all parts ends while they are at work.</summary>
+[Real]
 public sealed class HostEndTests
 {
     public enum Ending

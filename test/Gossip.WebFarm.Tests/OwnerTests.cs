@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests;
 
+[Real]
 public sealed class OwnerTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

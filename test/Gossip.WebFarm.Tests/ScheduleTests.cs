@@ -13,6 +13,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests;
 
+[Real]
 public sealed class ScheduleTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -84,6 +85,7 @@ public sealed class ScheduleTests
     }
 
     [Fact]
+    [Smoke]
     public async Task Failing_job_on_one_node_without_options_runs_again_and_degrades_its_health_check()
     {
         await using var cluster = new LocalCluster();

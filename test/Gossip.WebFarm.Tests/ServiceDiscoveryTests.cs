@@ -11,11 +11,13 @@ using Yarp.ReverseProxy.Configuration;
 
 namespace Gossip.WebFarm.Tests;
 
+[Real]
 public sealed class ServiceDiscoveryTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Smoke]
     public async Task Client_reaches_the_ready_members_with_the_tag_and_other_hosts_as_before()
     {
         await using var cluster = new LocalCluster();

@@ -6,6 +6,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>The names that a file of a silo can use when it imports the namespaces of Orleans, MessagePack and this library.</summary>
+[Real]
 public partial class SiloFileTests
 {
     /// <summary>The usual imports of a silo's files, in addition to the implicit ones.</summary>

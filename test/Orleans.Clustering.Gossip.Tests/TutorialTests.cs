@@ -22,6 +22,7 @@ using YamlDotNet.Serialization;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Follows docs/tutorial.md with the files and the command lines that it prints.</summary>
+[Real]
 public sealed partial class TutorialTests
 {
     private static readonly string Page = RepositoryFile.Read("docs", "tutorial.md").ReplaceLineEndings("\n");

@@ -50,7 +50,7 @@ public static class GossipLeaderServiceCollectionExtensions
             provider.GetRequiredService<GossipNode>().Locks,
             provider.GetRequiredService<IServiceScopeFactory>(),
             provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
-            TimeProvider.System,
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System,
             name,
             options));
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using DotNet.Testcontainers.Builders;
 using DotNet.Testcontainers.Networks;
@@ -114,11 +115,11 @@ internal sealed class ContainerCluster : IAsyncDisposable
     public static IEnumerable<string> Alive(NodeReport report) => report.Members.Where(static member => member.State == "Alive").Select(static member => member.Name).Order(StringComparer.Ordinal);
 
     /// <summary>Waits until the report of each of some nodes is as wanted.</summary>
-    public static Task AwaitAsync(IReadOnlyList<NodeContainer> nodes, Predicate<NodeReport> condition) =>
-        AwaitAsync(nodes, static (node, token) => node.TryReportAsync(token), condition);
+    public static Task AwaitAsync(IReadOnlyList<NodeContainer> nodes, Predicate<NodeReport> condition, [CallerArgumentExpression(nameof(condition))] string text = "") =>
+        AwaitAsync(nodes, static (node, token) => node.TryReportAsync(token), condition, text);
 
     /// <summary>Waits until the answer of each node meets the condition. A timeout fails with the last reports.</summary>
-    public static async Task AwaitAsync<T>(IReadOnlyList<NodeContainer> nodes, Func<NodeContainer, CancellationToken, Task<T?>> ask, Predicate<T> condition)
+    public static async Task AwaitAsync<T>(IReadOnlyList<NodeContainer> nodes, Func<NodeContainer, CancellationToken, Task<T?>> ask, Predicate<T> condition, [CallerArgumentExpression(nameof(condition))] string text = "")
         where T : class
     {
         using var patience = new CancellationTokenSource(Patience);
@@ -137,7 +138,7 @@ internal sealed class ContainerCluster : IAsyncDisposable
         var states = nodes.Zip(reports, static (node, report) => report is null
             ? $"{node.Name} does not answer"
             : $"{node.Name} at {report.Address} sees {string.Join(' ', report.Members.Select(static member => $"{member.Name}@{member.Address}={member.State}"))}; {report.Table}");
-        Assert.Fail($"What was waited for did not come within {Patience}.\n{string.Join('\n', states)}");
+        Assert.Fail($"`{text}` did not become true within {Patience}.\n{string.Join('\n', states)}");
     }
 
     public Task DisconnectAsync(NodeContainer node) => _image.Engine.DisconnectAsync(_network.Name, node.Container, Token);

@@ -28,6 +28,8 @@ internal sealed class GrainCalls
 
     public int Answered => Volatile.Read(ref _answered);
 
+    public int Failed => Volatile.Read(ref _failed);
+
     public static GrainCalls Begin(ContainerCluster cluster) => new(cluster);
 
     /// <summary>Lets each caller end the call that it makes.</summary>

@@ -5,7 +5,6 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement;
 
-[Slow]
 public sealed class RegisterSimulationTests
 {
     private const int SeedsForABug = 40;

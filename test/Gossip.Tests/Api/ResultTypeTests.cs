@@ -11,6 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Api;
 
 /// <summary>Users can create every status, result, event and exception in their tests, and return all but exceptions from a web endpoint.</summary>
+[Real]
 public sealed partial class ResultTypeTests
 {
     /// <summary>The public types that are no results: services, the arguments of calls, and the event that holds the options.</summary>

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Api;
 
 /// <summary>The calls that a new user tries first: without options, and without type numbers.</summary>
+[Real]
 public sealed class ShortCallTests
 {
     private const int Ask = 200;

@@ -11,7 +11,6 @@ namespace Gossip.Tests.Architecture;
 /// A room is a folder of <c>src/Gossip</c>. The table in <c>docs/architecture.md</c> lists the rooms that each room may use, and these tests compare
 /// it with the source. A type belongs to the room of its file.
 /// </summary>
-[Slow]
 public sealed partial class RoomDependencyTests
 {
     private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq; "

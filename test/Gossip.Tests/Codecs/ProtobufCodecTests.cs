@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Codecs;
 
+[Real]
 public sealed class ProtobufCodecTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

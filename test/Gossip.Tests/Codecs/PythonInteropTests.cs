@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Codecs;
 
 /// <summary>MessagePack data exchanged with Python's msgpack library, in both directions.</summary>
+[Real]
 public sealed class PythonInteropTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -5,7 +5,6 @@ using Xunit;
 namespace Gossip.Tests.Codecs;
 
 /// <summary>Payloads that are made to harm a node.</summary>
-[Slow]
 public sealed class UntrustedPayloadsTests
 {
     private const int Large = 4 * 1024 * 1024;

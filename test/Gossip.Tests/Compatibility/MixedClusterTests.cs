@@ -92,8 +92,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     public async Task Released_node_follows_the_fallback_from_UDP() =>
         await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await source.GetAssemblyAsync(Released));
 
-    [Fact(Explicit = true)]
-    public async Task Behind_a_firewall()
+    internal static async Task Behind_a_firewall()
     {
         var assembly = NetworkNamespace.Enter();
         Environment.SetEnvironmentVariable("GOSSIP_TEST_PROFILE", nameof(GossipProfile.Wan)); // so that it outlasts the stalls of a busy machine

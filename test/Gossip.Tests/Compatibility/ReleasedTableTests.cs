@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Compatibility;
 
 /// <summary>Data directories written by version 0.1 (see test/Gossip.Compatibility) open with all their data.</summary>
+[Real]
 public sealed class ReleasedTableTests : IAsyncDisposable
 {
     private readonly LocalCluster _cluster = new() { Name = Stored.Cluster, StopsAtOnce = true };

@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Tests how <c>NodeCoordination</c> creates and opens the lock store on real nodes.</summary>
-[Slow]
+[Real]
 public sealed class CoordinationHostingTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -65,13 +65,11 @@ public sealed class CoordinatorProcessTests : IAsyncDisposable
     }
 
     /// <summary>Votes, and has a file while it is the coordinator of the lock store.</summary>
-    [Fact(Explicit = true)]
-    public async Task Voter()
+    internal static async Task Voter()
     {
         if (Environment.GetEnvironmentVariable(Setting)?.Split('|') is not [var cluster, var seed, var path])
         {
-            Skipping.Because($"It is a part of another test, which sets {Setting}.");
-            return;
+            throw new InvalidOperationException($"{Setting} is not set.");
         }
 
         var options = new GossipOptions { ClusterName = cluster, BindAddress = LocalCluster.AnyPort, Profile = GossipProfile.Local, Table = new TableOptions { InitialNodes = Voters } };

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Tests the locks behind the interfaces of DistributedLock.Core.</summary>
+[Real]
 public sealed class GossipLockProviderTests
 {
     private readonly MemoryCoordination _cluster = new();

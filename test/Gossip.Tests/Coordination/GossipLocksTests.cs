@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Locks and elections as users call them.</summary>
+[Real]
 public sealed class GossipLocksTests
 {
     private readonly MemoryCoordination _cluster = new();

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Real nodes with a store that fits no frame.</summary>
+[Real]
 public sealed class LargeStoreTests
 {
     private const int Values = 6;

@@ -6,7 +6,6 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>A node with the shortest lease keeps its lock under load, in a simulated cluster with slow disks.</summary>
-[Slow]
 public sealed class LoadTests
 {
     private readonly CoordinationWorld _world = new(new CoordinationSetup { Seed = 1, Users = 0, LeaseTime = TimeSpan.FromSeconds(2) });

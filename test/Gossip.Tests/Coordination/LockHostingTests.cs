@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Locks on real nodes, where <c>NodeLocks</c> completes the requests.</summary>
-[Slow]
+[Real]
 public sealed class LockHostingTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

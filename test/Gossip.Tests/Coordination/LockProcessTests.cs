@@ -47,13 +47,11 @@ public sealed class LockProcessTests : IAsyncDisposable
     }
 
     /// <summary>Takes the lock again and again, and writes down when it held it.</summary>
-    [Fact(Explicit = true)]
-    public async Task User()
+    internal static async Task User()
     {
         if (Environment.GetEnvironmentVariable(Setting)?.Split('|') is not [var cluster, var seed, var path])
         {
-            Skipping.Because($"It is a part of another test, which sets {Setting}.");
-            return;
+            throw new InvalidOperationException($"{Setting} is not set.");
         }
 
         var options = new GossipOptions { ClusterName = cluster, BindAddress = LocalCluster.AnyPort, Profile = GossipProfile.Local, Table = new TableOptions { Votes = false } };

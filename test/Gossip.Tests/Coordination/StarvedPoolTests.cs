@@ -9,7 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>A whole cluster in a process whose thread pool runs nothing at all.</summary>
-[Slow]
+[Real]
 public sealed class StarvedPoolTests
 {
     private const string Setting = "GOSSIP_TEST_STARVED_WAY";
@@ -25,13 +25,12 @@ public sealed class StarvedPoolTests
     public async Task Locks_and_the_cache_work_without_the_thread_pool(Way way)
     {
         var (exitCode, output) = await ChildTest.RunAsync(typeof(StarvedPoolTests), nameof(Starved_process), (Setting, $"{way}"));
-        Assert.True(exitCode == 0 && output.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 0, output);
     }
 
-    [Fact(Explicit = true)]
-    public async Task Starved_process()
+    internal static async Task Starved_process()
     {
-        Skipping.Unless(Enum.TryParse<Way>(Environment.GetEnvironmentVariable(Setting), out var way), $"It is a part of another test, which sets {Setting}.");
+        Assert.True(Enum.TryParse<Way>(Environment.GetEnvironmentVariable(Setting), out var way));
         var directory = Directory.CreateTempSubdirectory("gossip-starved-");
         try
         {
@@ -56,13 +55,11 @@ public sealed class StarvedPoolTests
     public async Task Work_that_the_last_thread_of_the_pool_queues_still_runs()
     {
         var (exitCode, output) = await ChildTest.RunAsync(typeof(StarvedPoolTests), nameof(Process_with_one_pool_thread), (Setting, "1"));
-        Assert.True(exitCode == 0 && output.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 0, output);
     }
 
-    [Fact(Explicit = true)]
-    public async Task Process_with_one_pool_thread()
+    internal static async Task Process_with_one_pool_thread()
     {
-        Skipping.Unless(Environment.GetEnvironmentVariable(Setting) is not null, $"It is a part of another test, which sets {Setting}.");
         using var ran = new ManualResetEventSlim();
         Assert.True(await Task.Run(
             () =>

@@ -10,7 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>The step to a large store and the reports of its usage, on whole nodes in virtual time. An outdated node here only announces fewer features.</summary>
-[Slow]
+[Real]
 public sealed class StoreGrowthTests
 {
     internal const NodeFeatures Outdated = NodeFeatures.All & ~NodeFeatures.LargeStore;

@@ -8,6 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Discovery;
 
 /// <summary>Tests seed providers with running nodes.</summary>
+[Real]
 public sealed class SeedProviderHostingTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

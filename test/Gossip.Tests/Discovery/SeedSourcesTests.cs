@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Discovery;
 
+[Real]
 public sealed class SeedSourcesTests : IDisposable
 {
     private readonly LogLines _log = new();

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests message handlers that throw, hang or block their thread. Membership must continue and a stop must end.</summary>
+[Real]
 public sealed class HandlerMisbehaviourTests
 {
     private const int Type = 300;

@@ -11,6 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests thousands of joins at once. The member table stays within its limit and keeps its members.</summary>
+[Real]
 public sealed class JoinFloodTests : IDisposable
 {
     private const int Flood = 5000;

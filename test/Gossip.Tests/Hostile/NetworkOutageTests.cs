@@ -10,7 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests an outage of the network of all nodes, in which every send fails at once.</summary>
-[Slow]
+[Real]
 public sealed class NetworkOutageTests
 {
     private const string Names = "abc";

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests seed lists that contain the node itself, which is common when all nodes share one list.</summary>
+[Real]
 public sealed class OwnSeedTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests a peer that answers probes but reads nothing from its stream.</summary>
-[Slow]
+[Real]
 public sealed class StalledPeerTests
 {
     private const int Type = 300;

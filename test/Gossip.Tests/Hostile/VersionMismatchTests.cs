@@ -12,6 +12,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests joins with simulated nodes of an older and a newer wire version. Both sides learn the cause of the refusal.</summary>
+[Real]
 public sealed class VersionMismatchTests
 {
     private const char Stranger = 's';

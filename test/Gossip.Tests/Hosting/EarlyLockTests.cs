@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>Locks and the store between <c>Build</c> and <c>Run</c> of a host, where migrations use them.</summary>
+[Real]
 public sealed class EarlyLockTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -10,6 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>Nodes that find each other by one name, as the pods of a StatefulSet do. The next pod starts only when the one before is ready.</summary>
+[Real]
 public sealed class GossipHealthCheckTests : IAsyncDisposable
 {
     private const int Nodes = 3;

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>Tests a host whose application registered a clock that stands still.</summary>
+[Real]
 public sealed class HostClockTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

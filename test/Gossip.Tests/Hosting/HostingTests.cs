@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Hosting;
 
+[Real]
 public sealed class HostingTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

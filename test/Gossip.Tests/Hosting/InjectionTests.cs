@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>The interfaces that <c>AddGossip</c> registers.</summary>
+[Real]
 public sealed class InjectionTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

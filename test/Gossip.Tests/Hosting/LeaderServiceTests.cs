@@ -13,6 +13,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>Background services that run on one node.</summary>
+[Real]
 public sealed class LeaderServiceTests
 {
     private readonly ConcurrentQueue<string> _log = [];

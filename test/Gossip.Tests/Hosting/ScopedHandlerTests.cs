@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>Tests message handlers and subscribers that are registered as services.</summary>
+[Real]
 public sealed class ScopedHandlerTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

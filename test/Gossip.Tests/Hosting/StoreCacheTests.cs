@@ -13,6 +13,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>Tests the store behind <c>IDistributedCache</c>.</summary>
+[Real]
 public sealed class StoreCacheTests
 {
     private readonly MemoryCoordination _cluster = new();

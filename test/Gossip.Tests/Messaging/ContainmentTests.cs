@@ -7,6 +7,7 @@ namespace Gossip.Tests.Messaging;
 
 /// <summary>An exception from the transport, the log provider or a trace listener costs no message and no handler slot. A client that disconnected costs no memory.</summary>
 [Collection(MeasuredAlone.Name)] // a listener changes how all nodes of the process send and handle
+[Real]
 public class ContainmentTests
 {
     private const int Type = TestCluster.Type;

@@ -2,6 +2,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
+[Real]
 public class DrainTests
 {
     private const int Type = TestCluster.Type;

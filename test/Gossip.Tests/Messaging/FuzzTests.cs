@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
+[Real]
 public class FuzzTests
 {
     private const int Rounds = 100_000;

@@ -8,6 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 [Collection(MeasuredAlone.Name)] // a listener changes how all nodes of the process send and handle
+[Real]
 public sealed class GossipTracingTests
 {
     private const int TextType = 300;

@@ -24,6 +24,14 @@ internal sealed class TestClock : TimeProvider
         return timer;
     }
 
+    public bool HasTimerIn(TimeSpan time)
+    {
+        lock (_gate)
+        {
+            return _timers.Any(timer => timer.Due == _now + time.Ticks);
+        }
+    }
+
     /// <summary>Goes to the time of the next timer, or as far as allowed.</summary>
     public void AdvanceToNext(TimeSpan? most = null)
     {

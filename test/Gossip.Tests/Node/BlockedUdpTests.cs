@@ -11,7 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Whole nodes on networks that pass connections and drop datagrams.</summary>
-[Slow]
+[Real]
 public sealed class BlockedUdpTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -75,8 +75,7 @@ public sealed class BlockedUdpTests
     [Long]
     public Task Path_follows_the_rules_of_a_firewall() => NetworkNamespace.RunAsync(typeof(BlockedUdpTests), nameof(Behind_a_firewall));
 
-    [Fact(Explicit = true)]
-    public Task Behind_a_firewall()
+    internal static Task Behind_a_firewall()
     {
         NetworkNamespace.Enter();
         return Task.WhenAll(

@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Best-effort messages to all over real sockets. Each member receives them once, and so does a node that joins soon after.</summary>
+[Real]
 public sealed class BroadcastDeliveryTests
 {
     private const int Type = 200;

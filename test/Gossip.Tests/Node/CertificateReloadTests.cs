@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Certificates in files, and what happens when those change under a running node.</summary>
+[Real]
 public sealed class CertificateReloadTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-tls-");

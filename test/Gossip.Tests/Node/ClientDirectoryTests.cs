@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Tests the list of a member's clients, and its events.</summary>
+[Real]
 public sealed class ClientDirectoryTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Nodes that talk to a cluster without being members of it.</summary>
-[Slow]
+[Real]
 public class ClientTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

@@ -8,6 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Nodes that crash, and the nodes that replace them.</summary>
+[Real]
 public class CrashTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

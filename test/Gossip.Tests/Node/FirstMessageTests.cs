@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Messages right after a node has started.</summary>
+[Real]
 public sealed class FirstMessageTests : IDisposable
 {
     private const int Type = MessageTypeNumber.FirstUser;

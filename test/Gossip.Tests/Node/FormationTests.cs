@@ -8,6 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Tests how nodes find each other when their <c>NodeRuntime</c> starts.</summary>
+[Real]
 public class FormationTests
 {
     /// <summary>The ports that nodes without options can use.</summary>

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
+[Real]
 public class LeaveTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

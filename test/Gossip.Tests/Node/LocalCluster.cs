@@ -126,7 +126,7 @@ internal sealed class LocalCluster(Action<GossipOptions>? configureAll = null) :
     public Task<GossipNode> AddAsync(GossipOptions options, ILoggerFactory? logs = null) => AddAsync(options, null, Token, logs);
 
     public async Task<GossipNode> AddAsync(GossipOptions options, TimeProvider? time, CancellationToken token, ILoggerFactory? logs = null) =>
-        Adopt(await GossipNode.StartAsync(options, logs, time, token));
+        Adopt(await GossipNode.StartAsync(options, logs ?? new TestLog(options.BindAddress), time, token));
 
     /// <summary>Starts a node that joins through another, and waits until the two know each other.</summary>
     public async Task<GossipNode> JoinAsync(GossipNode seed, Action<GossipOptions>? configure = null, ILoggerFactory? logs = null)

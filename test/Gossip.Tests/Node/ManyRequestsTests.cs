@@ -3,6 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Many requests at once between two nodes, with more threads than processors.</summary>
+[Real]
 public sealed class ManyRequestsTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

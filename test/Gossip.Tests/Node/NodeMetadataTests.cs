@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Tags and metadata that change at run time.</summary>
-[Slow]
+[Real]
 public class NodeMetadataTests
 {
     private const int LargeValue = 40_000;

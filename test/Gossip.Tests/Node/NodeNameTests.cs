@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
+[Real]
 public sealed class NodeNameTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Node;
 
 /// <summary>The calls that each state of a node allows, the start and stop of its <c>NodeRuntime</c>, and how enumerations end with the node.</summary>
+[Real]
 public class NodeStateTests
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(10);
@@ -91,13 +93,16 @@ public class NodeStateTests
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var a = cluster.Nodes.Single();
-        var watching = WatchToEndAsync(a);
+
+        // A slow watcher gets only the sum of several changes, so each step waits until the watcher has the one before.
+        ConcurrentQueue<ClusterChange> seen = [];
+        var watching = WatchToEndAsync(a, seen);
         var b = await cluster.AddAsync();
-        await cluster.FormedAsync();
+        await Awaiting.UntilAsync(() => seen.Any(change => change.Member.Id == b.Id));
         await b.AddTagAsync("web", Token);
-        await Awaiting.UntilAsync(() => LocalCluster.Sees(a, b).HasTag("web"));
+        await Awaiting.UntilAsync(() => seen.Any(static change => change.Member.HasTag("web")));
         await cluster.KillAsync(b);
-        await Awaiting.UntilAsync(() => LocalCluster.Sees(a, b).State == MemberState.Dead);
+        await Awaiting.UntilAsync(() => seen.Any(static change => change.Member.State == MemberState.Dead));
         await a.StopAsync(Token);
 
         var all = await watching.InTime();
@@ -174,15 +179,15 @@ public class NodeStateTests
         Assert.Equal(address, LocalCluster.Address(await cluster.AddAsync(cluster.Options(options => options.BindAddress = address))));
     }
 
-    private static async Task<List<ClusterChange>> WatchToEndAsync(GossipNode node)
+    private static async Task<List<ClusterChange>> WatchToEndAsync(GossipNode node, ConcurrentQueue<ClusterChange>? changes = null)
     {
-        List<ClusterChange> changes = [];
+        changes ??= [];
         await foreach (var change in node.WatchAsync(Token))
         {
-            changes.Add(change);
+            changes.Enqueue(change);
         }
 
-        return changes;
+        return [.. changes];
     }
 
     private static async Task AssertRefusedAsync(GossipNode node, GossipNodeState state, string? but = null)

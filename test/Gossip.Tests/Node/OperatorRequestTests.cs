@@ -14,6 +14,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>A client removes a dead member, makes a member leave, and has a leadership handed over.</summary>
+[Real]
 public sealed class OperatorRequestTests
 {
     private const string Election = "billing";

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Nodes that do not belong to a cluster are refused. Both sides report the reason, and nothing else changes.</summary>
+[Real]
 public sealed class RefusedNodeTests
 {
     private const string ClusterKey = SealBench.Key;

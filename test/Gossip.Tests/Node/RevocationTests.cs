@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Certificates that their authority has revoked, by a list that a web server of the test publishes.</summary>
+[Real]
 public sealed class RevocationTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

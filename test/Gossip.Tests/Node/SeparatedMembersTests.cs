@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Two members that a firewall separates, and a third one that reaches both.</summary>
+[Real]
 public sealed class SeparatedMembersTests
 {
     private const int Type = 300;

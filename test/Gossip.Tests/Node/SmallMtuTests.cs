@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Nodes with default options on IPv6 with an MTU of 1280, where fragments are dropped.</summary>
+[Real]
 public sealed class SmallMtuTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -19,10 +20,13 @@ public sealed class SmallMtuTests
     public Task Messages_of_all_sizes_arrive() => NetworkNamespace.RunAsync(
         typeof(SmallMtuTests), nameof(With_a_small_mtu), "ip link set lo mtu 1280 && ip6tables --wait --table mangle --append PREROUTING --match frag --jump DROP");
 
-    [Theory(Explicit = true)]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task With_a_small_mtu(bool isSealed)
+    internal static async Task With_a_small_mtu()
+    {
+        await SendAllSizesAsync(isSealed: false);
+        await SendAllSizesAsync(isSealed: true);
+    }
+
+    private static async Task SendAllSizesAsync(bool isSealed)
     {
         NetworkNamespace.Enter();
         string[] keys = isSealed ? [GossipKeys.Generate()] : [];

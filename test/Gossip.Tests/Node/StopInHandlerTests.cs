@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>A "shut down" message: its handler stops the node that runs it.</summary>
+[Real]
 public class StopInHandlerTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

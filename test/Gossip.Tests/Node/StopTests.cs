@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Tests that a stop or a leave of <c>NodeRuntime</c> completes despite hung handlers and pending operations.</summary>
+[Real]
 public sealed class StopTests
 {
     private const int TextType = 300;

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
+[Real]
 public class TcpOnlyTests
 {
     private const int ManyFrames = 20;

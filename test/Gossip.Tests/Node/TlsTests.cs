@@ -14,6 +14,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>What is specific to TLS: required certificates, the node ids that they prove, and datagrams. Most refusals are in <see cref="RefusedNodeTests"/>.</summary>
+[Real]
 public sealed class TlsTests
 {
     private static readonly NodeId One = NodeId.Parse("000102030405060708090a0b0c0d0e0f");

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Performance;
 
 /// <summary>A best-effort message that fits a datagram allocates only what its handler receives.</summary>
 [Collection(MeasuredAlone.Name)]
+[Real]
 public sealed class BestEffortAllocationTests
 {
     private const int Type = 300;

@@ -13,7 +13,7 @@ namespace Gossip.Tests.Performance;
 
 /// <summary>Probes between two nodes over real sockets allocate nothing on the threads that read them.</summary>
 [Collection(MeasuredAlone.Name)]
-[Slow]
+[Real]
 public sealed class LoopbackAllocationTests
 {
     private const int Datagrams = 1000;

@@ -8,7 +8,6 @@ using Xunit;
 namespace Gossip.Tests.Performance;
 
 [Collection(MeasuredAlone.Name)]
-[Slow]
 public sealed class MemoryTests
 {
     private const int Members = 10_000;

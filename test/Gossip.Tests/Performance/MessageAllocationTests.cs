@@ -10,6 +10,7 @@ public readonly record struct Tick([property: Key(0)] int Number, [property: Key
 
 /// <summary>Small reliable messages between two nodes over real sockets.</summary>
 [Collection(MeasuredAlone.Name)]
+[Real]
 public sealed class MessageAllocationTests
 {
     private const int Type = 300;

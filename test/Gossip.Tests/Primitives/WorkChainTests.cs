@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Primitives;
 
 /// <summary>Quick calls share a thread, and a call that blocks holds up no other.</summary>
+[Real]
 public class WorkChainTests
 {
     private readonly WorkChain _chain = new();

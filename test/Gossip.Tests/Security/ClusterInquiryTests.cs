@@ -11,6 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Security;
 
 /// <summary>Only a sender with the key learns a cluster's names, and no sender receives more bytes than it has sent.</summary>
+[Real]
 public sealed class ClusterInquiryTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

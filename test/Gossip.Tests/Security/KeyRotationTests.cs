@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Security;
 
 /// <summary>Tests key rotation on all members, started from one of them.</summary>
-[Slow]
+[Real]
 public sealed class KeyRotationTests
 {
     private const int Type = 300;

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Security;
 internal sealed class LogLines(Action<string>? written = null) : ILoggerFactory, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();
+    private readonly TestLog _shared = new();
 
     public IEnumerable<string> Lines => _lines;
 
@@ -32,6 +33,7 @@ internal sealed class LogLines(Action<string>? written = null) : ILoggerFactory,
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
+        _shared.Log(logLevel, eventId, state, exception, formatter);
         var line = formatter(state, exception);
         written?.Invoke(line);
         _lines.Enqueue(line);

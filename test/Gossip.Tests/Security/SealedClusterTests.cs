@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Security;
 
+[Real]
 public sealed class SealedClusterTests
 {
     private const int Type = 300;

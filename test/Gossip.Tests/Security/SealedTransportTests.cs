@@ -9,6 +9,7 @@ using Xunit;
 
 namespace Gossip.Tests.Security;
 
+[Real]
 public sealed class SealedTransportTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

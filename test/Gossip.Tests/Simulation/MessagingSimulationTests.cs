@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Gossip.Simulation.Messages;
 using Xunit;
 
@@ -7,7 +6,7 @@ namespace Gossip.Tests.Simulation;
 /// <summary>
 /// Whole nodes in simulated time. Their users send messages and requests, publish and open streams, while connections break, partitions occur and
 /// processes crash. It runs in a process of its own, because it needs the thread pool alone. This command runs more seeds: <c>dotnet run -c Release
-/// --project test/Gossip.Simulation -- messages 1 1000</c>.
+/// --project test/Gossip.World -- messages 1 1000</c>.
 /// </summary>
 public sealed class MessagingSimulationTests
 {
@@ -49,7 +48,7 @@ public sealed class MessagingSimulationTests
     [Long(IsPatient = true)]
     [InlineData(nameof(ForgottenFrames), Deliveries.Once)]
     [InlineData(nameof(HastyReceipts), Deliveries.Truth)]
-    [InlineData(nameof(SpoiledStreams), Uploads.Exact)]
+    [InlineData(nameof(SpoiledStreams), "stream-exact")]
     public async Task Planted_bug_is_reported_by_its_own_check(string bug, string rule)
     {
         var (exitCode, output) = await PlayAsync(1, SeedsForABug, bug);
@@ -65,16 +64,11 @@ public sealed class MessagingSimulationTests
         var first = await PlayAsync(2, 1);
         var again = await PlayAsync(2, 1);
 
-        Assert.StartsWith("messages seed 2: ", first.Output, StringComparison.Ordinal);
+        Assert.StartsWith("messages 2 1: ", first.Output, StringComparison.Ordinal);
         Assert.Equal(FirstLine(first.Output), FirstLine(again.Output));
     }
 
     private static string FirstLine(string text) => text.Split('\n')[0];
 
-    private static async Task<(int ExitCode, string Output)> PlayAsync(int first, int seeds, string? bug = null)
-    {
-        string[] arguments = ["exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Simulation.dll"), "messages", $"{first}", $"{seeds}"];
-        var (exitCode, output, _) = await TestProcess.RunAsync(new ProcessStartInfo("dotnet", bug is null ? arguments : [.. arguments, bug]), patience: Timeout.InfiniteTimeSpan);
-        return (exitCode, output);
-    }
+    private static Task<(int ExitCode, string Output)> PlayAsync(int first, int seeds, string? bug = null) => WorldProcess.RunAsync($"messages {first} {seeds} {bug}");
 }

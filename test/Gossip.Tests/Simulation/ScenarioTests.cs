@@ -25,7 +25,11 @@ public sealed class ScenarioTests
     /// <summary>So many times fewer in a sample.</summary>
     private const int Sampling = 8;
 
-    public static TheoryData<string> Names => [.. Scenario.All.Where(scenario => !scenario.Value().OnDemand).Select(scenario => scenario.Key)];
+    /// <summary>A sample leaves out the scenarios of which even one seed takes long.</summary>
+    public static TheoryData<string> Names =>
+    [
+        .. Scenario.All.Where(scenario => !scenario.Value().OnDemand && (LongAttribute.IsWanted || Seeds.GetValueOrDefault(scenario.Key) != 1)).Select(scenario => scenario.Key),
+    ];
 
     [Theory]
     [Long(IsPatient = true, IsSampled = true)]
@@ -33,7 +37,6 @@ public sealed class ScenarioTests
     public void Scenario_violates_no_rule(string name)
     {
         var seeds = Seeds.GetValueOrDefault(name, UsualSeeds);
-        Skipping.Unless(seeds > 1 || LongAttribute.IsWanted, "Even one seed takes long. GOSSIP_LONG_TESTS=1 runs it.");
         seeds = LongAttribute.Size(sample: Math.Max(1, seeds / Sampling), whole: seeds);
         var campaign = Campaign.Play(name, firstSeed: 1, seeds, Environment.ProcessorCount);
 

@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Tables;
 
 /// <summary>The coordinator is killed several times. Writes continue, and each is applied once.</summary>
-[Slow]
+[Real]
 public sealed class CoordinatorDeathTests
 {
     private const int Deaths = 4;

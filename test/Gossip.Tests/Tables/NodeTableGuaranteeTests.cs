@@ -7,7 +7,6 @@ public sealed class OneNodeTableGuaranteeTests : TableGuarantees
 }
 
 /// <summary>The guarantees on three nodes, with handles on different ones.</summary>
-[Slow]
 public sealed class ThreeNodeTableGuaranteeTests : TableGuarantees
 {
     private protected override async Task<ITableCluster> StartAsync(string name, TableOptions options) => await NodeTableCluster.StartAsync(name, options, voters: 3);

@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Tables;
 
 /// <summary>The wall clocks of nodes with a table are changed. No operation waits for them or is ordered by them.</summary>
+[Real]
 public sealed class TableClockTests
 {
     private const int Nodes = 3;

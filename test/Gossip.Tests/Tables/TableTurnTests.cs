@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Tables;
 
 /// <summary>Turns over real nodes.</summary>
+[Real]
 public sealed class TableTurnTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Testing;
 
+[Real]
 public sealed class GossipTestClusterTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -133,8 +134,7 @@ public sealed class GossipTestClusterTests
         Assert.True(exitCode == 0, output);
     }
 
-    [Fact(Explicit = true)]
-    public async Task Advance_beside_a_blocked_thread()
+    internal static async Task Advance_beside_a_blocked_thread()
     {
         await using var cluster = await StartAsync("a");
         using var release = new ManualResetEventSlim();

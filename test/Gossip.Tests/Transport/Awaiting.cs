@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Xunit;
+using Xunit.Sdk;
 
 namespace Gossip.Tests.Transport;
 
-/// <summary>Waits for conditions, never for a time; the deadline only ends a test that would hang.</summary>
+/// <summary>Waits for conditions, never for a time. The deadline only ends a test that would hang, and prints the condition and the nodes' logs.</summary>
 internal static class Awaiting
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
@@ -12,21 +14,34 @@ internal static class Awaiting
     /// <summary>The <c>SilenceTimeout</c> of nodes with real clocks. It outlasts the stalls of a busy machine.</summary>
     public static TimeSpan Silence { get; } = TimeSpan.FromSeconds(20);
 
-    public static Task<T> NextAsync<T>(this Channel<T> channel) => channel.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().InTime();
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public static Task InTime(this Task task) => task.WaitAsync(Deadline, TestContext.Current.CancellationToken);
+    public static Task<T> NextAsync<T>(this Channel<T> channel, [CallerArgumentExpression(nameof(channel))] string text = "") =>
+        channel.Reader.ReadAsync(Token).AsTask().InTime(text);
 
-    public static Task<T> InTime<T>(this Task<T> task) => task.WaitAsync(Deadline, TestContext.Current.CancellationToken);
-
-    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    public static async Task UntilAsync(Func<Task<bool>> condition)
+    public static async Task InTime(this Task task, [CallerArgumentExpression(nameof(task))] string text = "")
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        deadline.CancelAfter(Deadline);
+        await task.WaitAsync(Deadline, Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (task.IsCompleted ? task : throw TimedOut(text));
+    }
+
+    public static async Task<T> InTime<T>(this Task<T> task, [CallerArgumentExpression(nameof(task))] string text = "")
+    {
+        await ((Task)task).InTime(text).ConfigureAwait(false);
+        return await task;
+    }
+
+    public static Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string text = "") =>
+        UntilAsync(() => Task.FromResult(condition()), text: text);
+
+    public static async Task UntilAsync(Func<Task<bool>> condition, TimeSpan? deadline = null, [CallerArgumentExpression(nameof(condition))] string text = "")
+    {
+        var start = TimeProvider.System.GetTimestamp();
         while (!await condition())
         {
-            await Task.Delay(PollPeriod, deadline.Token);
+            await Task.Delay(TimeProvider.System.GetElapsedTime(start) < (deadline ?? Deadline) ? PollPeriod : throw TimedOut(text), Token);
         }
     }
+
+    private static XunitException TimedOut(string text) => new($"Timed out waiting for: {text}\nThe last lines of the nodes' logs:\n{TestLog.Read()}");
 }

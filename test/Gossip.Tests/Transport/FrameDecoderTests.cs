@@ -4,7 +4,6 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
-[Slow]
 public sealed class FrameDecoderTests
 {
     private const int MaxFrameSize = 1 << 20;

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
+[Real]
 public sealed class HostileInputTests
 {
     [Theory]

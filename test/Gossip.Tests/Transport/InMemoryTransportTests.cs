@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
+[Real]
 public sealed class InMemoryTransportTests
 {
     private static readonly NodeEndpoint A = NodeEndpoint.From(IPAddress.Loopback, 1);

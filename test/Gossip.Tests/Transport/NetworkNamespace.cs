@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
-/// <summary>Runs an explicit test in a network namespace of its own. That test may change the firewall, whose rules end with its process.</summary>
+/// <summary>Runs an internal method of a test class in a network namespace of its own. It may change the firewall, whose rules end with its process.</summary>
 internal static class NetworkNamespace
 {
     private const string ParentVariable = "GOSSIP_TEST_PARENT_NETWORK";
@@ -22,17 +22,16 @@ internal static class NetworkNamespace
 
         var program = Path.Combine(AppContext.BaseDirectory, "Gossip.Tests.dll");
         var start = new ProcessStartInfo(
-            "unshare", ["--net", "sh", "-c", $"{setUp} && exec dotnet exec \"$0\" -explicit only -method \"$1\"", program, $"{tests.FullName}.{method}"]);
+            "unshare", ["--net", "sh", "-c", $"{setUp} && exec dotnet exec \"$0\" child \"$1\" \"$2\"", program, tests.FullName!, method]);
         (start.Environment[ParentVariable], start.Environment[ArgumentVariable]) = (Current, argument);
         (exitCode, output, errors) = await TestProcess.RunAsync(start);
-        Assert.True(exitCode == 0 && output.Contains("Errors: 0, Failed: 0, Skipped: 0", StringComparison.Ordinal), output + errors);
-        Assert.DoesNotContain("Total: 0", output, StringComparison.Ordinal);
+        Assert.True(exitCode == 0, output + errors);
     }
 
-    /// <summary>Skips a test that <see cref="RunAsync"/> did not start, so that it never changes the machine's own firewall. Returns its argument.</summary>
+    /// <summary>Stops a method that <see cref="RunAsync"/> did not start, so that it never changes the machine's own firewall. Returns its argument.</summary>
     public static string Enter()
     {
-        Skipping.Unless(Environment.GetEnvironmentVariable(ParentVariable) is { } parent && parent != Current, "It is a part of another test.");
+        Assert.True(Environment.GetEnvironmentVariable(ParentVariable) is { } parent && parent != Current);
         return Environment.GetEnvironmentVariable(ArgumentVariable) ?? "";
     }
 

@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
+[Real]
 public sealed class PortBinderTests
 {
     private static readonly TransportOptions AnyPort = new() { BindEndpoint = LoopbackNode.AnyPort };

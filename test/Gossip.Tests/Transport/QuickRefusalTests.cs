@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
+[Real]
 public sealed class QuickRefusalTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -23,8 +24,7 @@ public sealed class QuickRefusalTests
     [Long]
     public Task Closed_port_is_told_from_a_silent_one_without_a_refusal() => NetworkNamespace.RunAsync(typeof(QuickRefusalTests), nameof(Without_answers));
 
-    [Fact(Explicit = true)]
-    public async Task Without_answers()
+    internal static async Task Without_answers()
     {
         await NetworkNamespace.FilterAsync("--append INPUT --protocol tcp --jump DROP");
         using var closed = new ClosedPort();

@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
+[Real]
 public sealed class SocketTransportTests
 {
     [Theory]

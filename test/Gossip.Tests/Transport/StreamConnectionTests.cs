@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Transport;
 
 /// <summary>Tests how connections open, are used and close, over plain TCP. Also tests which connection <c>ConnectionTable</c> uses for each peer.</summary>
+[Real]
 public class StreamConnectionTests
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);

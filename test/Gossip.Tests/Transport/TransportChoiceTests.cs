@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Transport;
 
 /// <summary>A cluster behaves the same over each transport.</summary>
-[Slow]
+[Real]
 public sealed class TransportChoiceTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
-[Slow]
+[Real]
 public sealed class WatchedSocketTests
 {
     private const string Setting = "GOSSIP_TEST_WATCHED_SOCKET";
@@ -16,13 +16,11 @@ public sealed class WatchedSocketTests
     public async Task Reading_returns_to_the_thread_pool_when_that_has_caught_up()
     {
         var (exitCode, output) = await ChildTest.RunAsync(typeof(WatchedSocketTests), nameof(Process_whose_pool_is_starved_for_a_while), (Setting, "1"));
-        Assert.True(exitCode == 0 && output.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 0, output);
     }
 
-    [Fact(Explicit = true)]
-    public async Task Process_whose_pool_is_starved_for_a_while()
+    internal static async Task Process_whose_pool_is_starved_for_a_while()
     {
-        Skipping.Unless(Environment.GetEnvironmentVariable(Setting) is not null, $"It is a part of another test, which sets {Setting}.");
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var client = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };

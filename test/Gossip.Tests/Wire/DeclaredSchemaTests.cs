@@ -6,7 +6,6 @@ using Xunit;
 namespace Gossip.Tests.Wire;
 
 /// <summary>Compares the last part of gossip.proto with the declarations in the code.</summary>
-[Slow]
 public class DeclaredSchemaTests
 {
     private const string Variable = "GOSSIP_WRITE_SCHEMA";

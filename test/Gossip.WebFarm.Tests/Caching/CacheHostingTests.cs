@@ -14,6 +14,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
 
+[Real]
 public sealed class CacheHostingTests
 {
     private static readonly IDataProtectionProvider SharedKeys = new EphemeralDataProtectionProvider();
@@ -23,6 +24,7 @@ public sealed class CacheHostingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Smoke]
     public async Task Sessions_and_pages_are_shared_in_any_order_of_registration_and_outlive_a_stop(bool isCacheFirst)
     {
         await using var cluster = new LocalCluster();
@@ -67,6 +69,7 @@ public sealed class CacheHostingTests
     }
 
     [Fact]
+    [Smoke]
     public async Task One_node_works_without_options_is_healthy_and_has_the_documented_metrics()
     {
         await using var cluster = new LocalCluster();

@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
 
+[Real]
 public sealed class ClusterCacheTests
 {
     private const int Keys = 200;

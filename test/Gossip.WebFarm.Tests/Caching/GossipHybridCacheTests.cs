@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
 
+[Real]
 public sealed class GossipHybridCacheTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.WebFarm.Tests.SignalR;
 
 /// <summary>The behaviours that ASP.NET Core demands of a backplane. The sender is on node a, and the client on the same node or on b.</summary>
+[Real]
 public sealed class GossipHubLifetimeManagerTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -14,6 +15,7 @@ public sealed class GossipHubLifetimeManagerTests
     public static TheoryData<string> Places => ["a", "b"];
 
     [Fact]
+    [Smoke]
     public async Task Each_way_to_send_reaches_its_recipients_on_all_nodes_once_and_in_order()
     {
         await using var script = await HubScript.StartAsync("abc");

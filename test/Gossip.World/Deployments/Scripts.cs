@@ -1,3 +1,6 @@
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.DependencyInjection;
+
 namespace Gossip.World;
 
 /// <summary>Stories that once went wrong. Unlike a seed, a script stays the same story when the code changes.</summary>
@@ -10,12 +13,17 @@ internal static class Scripts
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
         ["cut-link-one-way"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30, isOneWay: true)),
+        ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
+        ["client-through-rolling-update"] = On(new(3, Seeds: 3), RollBesideClientAsync),
+        ["client-outlives-cluster"] = On(new(3, Seeds: 1), ReplaceAllBesideClientAsync),
+        ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
+        ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
     };
 
     /// <summary>Plays a story on a settled cluster, which must work afterwards without a person.</summary>
-    private static Func<NodeWorld, Task> On(Layout layout, Func<Deployment, Task> story) => async world =>
+    private static Func<NodeWorld, Task> On(Layout layout, Func<Deployment, Task> story, Action<IServiceCollection>? addServices = null) => async world =>
     {
-        var cluster = await Deployment.StartAsync(world, layout);
+        var cluster = await Deployment.StartAsync(world, layout, addServices);
         await world.PassAsync(6);
         await story(cluster);
         await Recovery.DemandWorkingAsync(cluster);
@@ -38,5 +46,67 @@ internal static class Scripts
         cluster[2].Disk!.OpeningTime = TimeSpan.FromSeconds(40);
         await cluster.ScaleAsync(3);
         await cluster.World.PassAsync(40);
+    }
+
+    private static async Task ReplaceVoterBehindCutsAsync(Deployment cluster)
+    {
+        var cut = cluster.Faults.CutAsync([1], [4], 25);
+        cluster[1].IsWanted = false;
+        await cluster.CrashAsync(cluster[1]);
+        await cut;
+    }
+
+    /// <summary>In each round one member stays, and publishes while the others restart.</summary>
+    private static async Task RollBesideClientAsync(Deployment cluster)
+    {
+        foreach (var publisher in cluster.Instances)
+        {
+            var client = cluster.StartClient();
+            await cluster.World.PassAsync(6);
+            foreach (var instance in cluster.Instances.Where(instance => instance != publisher))
+            {
+                await cluster.StopAsync(instance);
+                await cluster.StartAsync(instance);
+                await cluster.World.PassAsync(4);
+            }
+
+            await client.StopAsync();
+        }
+    }
+
+    /// <summary>The client finds the new cluster at the seed's address, and no member knows the other old ones.</summary>
+    private static async Task ReplaceAllBesideClientAsync(Deployment cluster)
+    {
+        var client = cluster.StartClient();
+        await cluster.World.PassAsync(3);
+        var pause = cluster.Faults.PauseAsync(client, 4);
+        await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
+        cluster.Instances.ForEach(cluster.Replace);
+        await Task.WhenAll(cluster.ScaleAsync(3), pause);
+    }
+
+    /// <summary>The only voter is lost, and no running node has seen it.</summary>
+    private static async Task RecoverOnNewNodeAsync(Deployment cluster)
+    {
+        var voter = cluster[(await cluster[0].Node.GetTableStatusAsync()).IsVoter ? 0 : 1];
+        await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
+        cluster.Replace(voter);
+        await cluster.ScaleAsync(2);
+        await cluster.World.PassAsync(10);
+        await voter.Node.RecoverAsync();
+    }
+
+    private static async Task RollWithCacheAsync(Deployment cluster)
+    {
+        string[] keys = [.. Enumerable.Range(0, 20).Select(static key => $"{key}")];
+        await Task.WhenAll(keys.Select(key => Cache().SetStringAsync(key, key)));
+        await cluster.RollAsync(surges: false);
+        await cluster.RollAsync(surges: false);
+        if (await Task.WhenAll(keys.Select(key => Cache().GetStringAsync(key))) is var values && !values.SequenceEqual(keys))
+        {
+            throw new ViolationException("cache", $"{values.Count(static value => value is null)} of {keys.Length} entries are lost");
+        }
+
+        IDistributedCache Cache() => cluster[0].Process.Get<IDistributedCache>();
     }
 }

@@ -7,6 +7,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests the list of gateways that a client gets.</summary>
+[Real]
 public sealed class GossipGatewayListProviderTests
 {
     private const int NoSuchName = 3;

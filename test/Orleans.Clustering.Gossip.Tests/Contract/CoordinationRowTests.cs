@@ -8,6 +8,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>
 /// Tests the table row that identifies the register of locks and store. Silos of version 0.1 do not hide it, so they must read it as a dead silo.
 /// </summary>
+[Real]
 public sealed class CoordinationRowTests
 {
     private const string Address = "0.0.0.0:0@0";

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
+[Real]
 public sealed class GossipMembershipTableTests
 {
     /// <summary>The provider is compiled against the oldest Orleans. A default implementation of the newest one would not pass the cancellation token on.</summary>

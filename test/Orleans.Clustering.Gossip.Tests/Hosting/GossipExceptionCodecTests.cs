@@ -10,6 +10,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>What the caller of a grain gets when a call into the library fails. The client does not have the codec.</summary>
+[Real]
 public sealed class GossipExceptionCodecTests(GossipExceptionCodecTests.Silo silo) : IClassFixture<GossipExceptionCodecTests.Silo>
 {
     private const string Storage = "small";

@@ -7,6 +7,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests the first call of a silo, which waits for the table and reports what is missing when it fails.</summary>
+[Real]
 public sealed class InitializationTests
 {
     [Fact]

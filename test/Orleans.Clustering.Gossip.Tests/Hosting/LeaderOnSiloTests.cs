@@ -8,6 +8,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Services that run on one node, in hosts whose node belongs to a silo.</summary>
+[Real]
 public sealed class LeaderOnSiloTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);

@@ -16,6 +16,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests providers that code chooses, while a section without a <c>ProviderType</c> sets their options.</summary>
+[Real]
 public sealed class ProviderSectionTests
 {
     internal const string OwnKind = "OwnKind";

@@ -9,6 +9,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests a silo whose application registered a clock that stands still.</summary>
+[Real]
 public sealed class SiloClockTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);

@@ -12,6 +12,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Silos that others reach through the web server of their application, which by default starts after them.</summary>
+[Real]
 public sealed class WebOnlySiloTests
 {
     /// <summary>An orderly stop of both silos takes a second. Connections that do not end, or a table that cannot be reached, take far more.</summary>

@@ -7,6 +7,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Restores a backup of real silos into a cluster with another <c>ClusterId</c> and <c>ServiceId</c>, by the steps of docs/backup.md.</summary>
+[Real]
 public sealed class BackupTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
+[Real]
 public sealed class FreePortsTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests grain calls while silos start, stop, restart and die. This includes the cases that Orleans runs with each of its providers.</summary>
+[Real]
 public sealed class LivenessTests
 {
     private const int Grains = 20;

@@ -11,6 +11,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests Orleans clients in separate hosts.</summary>
+[Real]
 public sealed class OrleansClientTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Streams of real silos that store subscriptions and queue leases in the cluster itself, without a database.</summary>
+[Real]
 public sealed class OrleansStreamTests
 {
     private const int Grains = 10;

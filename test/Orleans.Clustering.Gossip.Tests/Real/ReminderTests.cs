@@ -6,6 +6,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Reminders of real silos that store them in the cluster itself, without a database.</summary>
+[Real]
 public sealed class ReminderTests
 {
     private const int Grains = 20;

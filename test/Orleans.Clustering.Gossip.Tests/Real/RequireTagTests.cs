@@ -1,15 +1,18 @@
 using Gossip;
+using Gossip.Tests.Transport;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tags of silos: seen by grains, used for placement, and for messages between silos.</summary>
+[Real]
 public sealed class RequireTagTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Smoke]
     public async Task Grain_is_placed_only_on_silos_with_all_required_tags()
     {
         await using var cluster = await SiloCluster.StartAsync(3);
@@ -31,7 +34,7 @@ public sealed class RequireTagTests
         {
             var chosen = cluster.Test.Silos[index];
             await cluster.Service<GossipNode>(chosen).UpdateAsync(node => Array.ForEach(tags, tag => node.AddTag(tag)), Token);
-            await AwaitAsync(() => cluster.Test.Silos.All(silo => cluster.Service<GossipSilos>(silo).TagsOf(chosen.SiloAddress).IsSupersetOf(tags)));
+            await Awaiting.UntilAsync(() => cluster.Test.Silos.All(silo => cluster.Service<GossipSilos>(silo).TagsOf(chosen.SiloAddress).IsSupersetOf(tags)));
         }
 
         async Task AreAtAsync(int index, Func<int, IPlacedGrain> grain)
@@ -69,7 +72,7 @@ public sealed class RequireTagTests
         var others = cluster.Test.Silos.Select(silo => $"{silo.SiloAddress.ToParsableString()} prices").ToHashSet(StringComparer.Ordinal);
         var sender = await cluster.Client.GetGrain<ISenderGrain>(0).SendAsync("cache", "prices");
         others.Remove($"{sender} prices");
-        await AwaitAsync(() =>
+        await Awaiting.UntilAsync(() =>
         {
             lock (heard)
             {
@@ -85,17 +88,9 @@ public sealed class RequireTagTests
         await using var cluster = await SiloCluster.StartAsync(2, static silo => silo.UseGossipTagsAsSiloMetadata("ssd"));
         await cluster.AwaitActiveAsync(2);
         var (first, second) = (cluster.Test.Silos[0], cluster.Test.Silos[1]);
-        await AwaitAsync(() => cluster.Service<ISiloMetadataCache>(first).GetSiloMetadata(second.SiloAddress).Metadata.TryGetValue("tag:ssd", out var value) && value == "true");
+        await Awaiting.UntilAsync(() => cluster.Service<ISiloMetadataCache>(first).GetSiloMetadata(second.SiloAddress).Metadata.TryGetValue("tag:ssd", out var value) && value == "true");
         Assert.Contains("ssd", cluster.Service<GossipSilos>(first).TagsOf(second.SiloAddress));
         Assert.Contains(second.SiloAddress, cluster.Service<GossipSilos>(first).WithTag("ssd"));
-    }
-
-    private static async Task AwaitAsync(Func<bool> condition)
-    {
-        while (!condition())
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
-        }
     }
 }
 

@@ -10,6 +10,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Restarts all silos one after the other, as an update does. This is normal operation.</summary>
+[Real]
 public sealed class RollingRestartTests
 {
     private const string SeedAbsent = "which is normal while its node restarts";

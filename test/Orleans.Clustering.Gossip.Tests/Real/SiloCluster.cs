@@ -4,6 +4,7 @@ using Gossip;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.TestingHost;
@@ -71,13 +72,8 @@ internal sealed class SiloCluster : IAsyncDisposable
         Service<IClusterMembershipService>(silo).CurrentSnapshot.Members.ToDictionary(static member => member.Key, static member => member.Value.Status);
 
     /// <summary>Waits until all running silos see this number of active silos. The test's own timeout is the limit.</summary>
-    public async Task AwaitActiveAsync(int count)
-    {
-        while (!Test.Silos.All(silo => View(silo).Values.Count(static status => status == SiloStatus.Active) == count))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50), TestContext.Current.CancellationToken);
-        }
-    }
+    public Task AwaitActiveAsync(int count) =>
+        Awaiting.UntilAsync(() => Test.Silos.All(silo => View(silo).Values.Count(static status => status == SiloStatus.Active) == count));
 
     public async Task CallAsync(int first, int count)
     {
@@ -148,6 +144,7 @@ internal sealed class SiloCluster : IAsyncDisposable
                 target.BindAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{cluster.PortOf(endpoints.Value.SiloPort)}");
                 cluster._configure?.Invoke(target);
             }));
+            siloBuilder.Services.AddSingleton<ILoggerProvider>(new TestLog());
             cluster._configureSilo?.Invoke(siloBuilder);
         }
 

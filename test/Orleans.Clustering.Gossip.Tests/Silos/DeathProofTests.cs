@@ -7,6 +7,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests which answers of a silo's ports prove that its process has ended.</summary>
+[Real]
 public sealed class DeathProofTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

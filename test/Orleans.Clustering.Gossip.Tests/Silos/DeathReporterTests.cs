@@ -8,6 +8,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests when a silo reports to Orleans that another one is dead.</summary>
+[Real]
 public sealed class DeathReporterTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

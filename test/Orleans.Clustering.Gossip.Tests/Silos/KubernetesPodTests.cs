@@ -12,6 +12,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// Tests the addresses of a silo with Orleans' Kubernetes hosting. No silo starts, so no API server is needed. That package reads the variables of the
 /// process, and no other class of tests uses it.
 /// </summary>
+[Real]
 public sealed class KubernetesPodTests : IDisposable
 {
     private const string Pod = "192.0.2.7";

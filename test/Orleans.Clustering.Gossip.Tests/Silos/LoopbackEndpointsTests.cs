@@ -9,6 +9,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests which endpoints the silos of one machine use.</summary>
+[Real]
 public sealed class LoopbackEndpointsTests
 {
     [Fact]

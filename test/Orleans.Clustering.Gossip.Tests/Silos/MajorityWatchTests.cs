@@ -9,6 +9,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests when a silo ends because it reaches no majority.</summary>
+[Real]
 public sealed class MajorityWatchTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);

@@ -4,6 +4,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
+[Real]
 public sealed class SiloPortTests
 {
     /// <summary>Windows reserves blocks of ports for TCP or for UDP, and denies access to them.</summary>

@@ -5,6 +5,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>What Orleans expects of grain storage, with its etags.</summary>
+[Real]
 public sealed class GossipGrainStorageTests(StoreSilos silos) : IClassFixture<StoreSilos>
 {
     private const string State = "cart";

@@ -4,6 +4,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Orleans' contract for leases: one holder at a time, which proves it with a token.</summary>
+[Real]
 public sealed class GossipLeaseProviderTests(StoreSilos silos) : IClassFixture<StoreSilos>
 {
     private const string Category = "queues/of a stream";

@@ -8,6 +8,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>What Orleans expects of a table of reminders.</summary>
+[Real]
 public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper output) : IClassFixture<StoreSilos>
 {
     private static readonly DateTime Start = new(2027, 1, 2, 3, 4, 5, 678, DateTimeKind.Utc);

@@ -8,6 +8,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Opens a data directory that a silo of version 0.2 wrote (see test/Gossip.Compatibility).</summary>
+[Real]
 public sealed class ReleasedDirectoryTests : IDisposable
 {
     /// <summary>The offset of the version in the file <c>identity</c>: after the frame's header and the field's key.</summary>

@@ -9,6 +9,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
+[Real]
 public sealed class StorageFailuresTests
 {
     private const string Storage = "journals";

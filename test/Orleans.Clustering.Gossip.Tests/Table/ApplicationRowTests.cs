@@ -6,6 +6,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests a table that holds rows of the application beside those of silos.</summary>
+[Real]
 public sealed class ApplicationRowTests
 {
     /// <summary>The last two resemble rows of silos: a protobuf message that starts with its key, and a key that is a silo's address.</summary>

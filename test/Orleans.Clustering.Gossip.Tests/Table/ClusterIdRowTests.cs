@@ -7,6 +7,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>A new ClusterId keeps the data of the service, and begins without the silos of the former cluster.</summary>
+[Real]
 public sealed class ClusterIdRowTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("gossip-cluster-id-").FullName;

@@ -3,6 +3,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Rows of silos keep the fields of later versions, and stay readable for earlier releases.</summary>
+[Real]
 public sealed class SiloRowTests
 {
     /// <summary>A host name with a suffix, in which a later version can put fields while earlier releases still read the table.</summary>

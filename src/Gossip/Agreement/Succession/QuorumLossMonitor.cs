@@ -37,7 +37,7 @@ internal sealed class QuorumLossMonitor(SuccessionTiming timing, string name)
     {
         var (wasProven, wasFinal) = incarnation == _incarnation ? (IsProven, IsFinal) : (false, false);
         (_incarnation, _loss) = (incarnation, loss);
-        
+
         // The delays begin anew while a member opens its store, so that it has time to return if it is restarted meanwhile.
         _provenSince = !loss.IsProven ? long.MaxValue : wasProven && loss.Opening is null ? _provenSince : now;
         var delay = timing.LossDelay + (loss.Unreachable.IsEmpty ? TimeSpan.Zero : timing.MissingDelay);

@@ -17,8 +17,9 @@ internal static class VoterPolicy
     /// </summary>
     public const int LargeCluster = 9;
 
+    public const int ThreeVoters = 3;
+
     private const int OneVoter = 1;
-    private const int ThreeVoters = 3;
     private const int FiveVoters = 5;
 
     /// <summary>Gets the number of voters for a number of candidates.</summary>

@@ -55,7 +55,11 @@ internal sealed class VoterSelection(AgreementSetup setup)
         candidates.RemoveAll(candidate => configuration.Contains(candidate.Acceptor) && !answering.Contains(candidate));
         var states = _health.GetStates(configuration, now);
         var remaining = Departures.CountRemaining(now, states, peers, HasWithdrawn ? default : setup.Acceptor.Node);
-        
+        if (preferred?.Acceptors.Length is { } seats and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == seats)
+        {
+            remaining = Math.Min(remaining ?? seats, seats); // the other register has seen a departure that this one may have missed
+        }
+
         // A node that has left an offer unanswered gets the next one if there is no other change to make. Votes do not wait for an offer.
         return VoterPolicy.Decide(configuration, states, answering, remaining)
             ?? (answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining) : null);

@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement.Running;
 
+[Real]
 public sealed class StoreWriterTests
 {
     private static readonly PromiseRecord Record = new(new Ballot(1, AgreementCluster.Life(1)));

@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Agreement.Storage;
 
 /// <summary>Tests directories of version 2, and the proportion of checkpoints to the log.</summary>
+[Real]
 public sealed class LargeDirectoryTests : IAsyncDisposable
 {
     private readonly StoredVoter _voter = new();

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement.Storage;
 
+[Real]
 public sealed class SharingViolationTests
 {
     private const int SharingViolationCode = unchecked((int)0x80070020);

@@ -7,6 +7,20 @@ namespace Gossip.Tests.Agreement;
 public sealed class VoterSelectionTests
 {
     [Fact]
+    public void Lock_store_follows_the_table_to_fewer_voters()
+    {
+        var (self, other, failed) = (Founder(0, Listed(3)), Founder(1, Listed(3)), Founder(2, Listed(3)));
+        var selection = new VoterSelection(self with { PreferredVoters = () => Configuration.Of(2, [other.Acceptor]) });
+        var peers = new[] { Peer(other), Peer(failed) with { Presence = PeerPresence.Dead } }.ToDictionary(static peer => peer.Id);
+        var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, failed.Acceptor]);
+
+        Assert.Null(selection.Choose(0, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
+        var chosen = selection.Choose(TimeSpan.TicksPerHour, voters, Peer(self).Notice!, peers, null, new AcceptorResponses());
+
+        Assert.Equal(other.Acceptor, Assert.Single(chosen!.Value));
+    }
+
+    [Fact]
     public void Coordinator_ranks_itself_as_a_bootstrap_node_when_they_are_given_by_number()
     {
         var list = BootstrapList.ForNodeCount(Cluster, expected: 3, maxNodes: 3);

@@ -4,12 +4,14 @@ using Xunit;
 namespace Gossip.Tests.Coordination.Hardship;
 
 /// <summary>The thread pool of every node runs nothing at all.</summary>
+[Real]
 public sealed class StarvedProcessTests : HardshipStory
 {
     private protected override Task BeginAsync() => Task.WhenAll(Nodes.Select(static node => node.DoAsync("starve")));
 }
 
 /// <summary>All nodes stand still again and again, as under a processor quota. A stall comes sooner than a lease can end.</summary>
+[Real]
 public sealed class StalledProcessTests : HardshipStory
 {
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(0.7);
@@ -44,6 +46,7 @@ public sealed class StalledProcessTests : HardshipStory
 }
 
 /// <summary>The link between the holder of the lock and one voter is silent.</summary>
+[Real]
 public sealed class CutLinkProcessTests : HardshipStory
 {
     private protected override CuttableLinks Links { get; } = new();
@@ -66,6 +69,7 @@ public sealed class CutLinkProcessTests : HardshipStory
 /// <remarks>The flood takes all the processor time that it gets. Beside it, the nodes of other tests would have a second hardship, and so would its own.</remarks>
 [Collection(nameof(FloodedProcessTests))]
 [CollectionDefinition(nameof(FloodedProcessTests), DisableParallelization = true)]
+[Real]
 public sealed class FloodedProcessTests : HardshipStory
 {
     private protected override Task FocusAsync(NodeProcess holder, NodeProcess voter) => holder.DoAsync("flood");

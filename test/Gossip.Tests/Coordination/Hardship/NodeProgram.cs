@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination.Hardship;
 
 /// <summary>The program of a <see cref="NodeProcess"/>: one node that obeys lines on its input, and reports on its output. It uses no thread of the pool.</summary>
-public sealed class NodeProgram
+internal static class NodeProgram
 {
     internal const string Setting = "GOSSIP_TEST_NODE";
     internal const string LockName = "job";
@@ -19,11 +19,10 @@ public sealed class NodeProgram
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact(Explicit = true)]
-    public async Task Run()
+    internal static async Task Run()
     {
         var setting = Environment.GetEnvironmentVariable(Setting);
-        Skipping.Unless(setting is not null, $"It is a part of another test, which sets {Setting}.");
+        Assert.True(setting is not null);
         using var log = new LogLines(static line => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {line.Replace('@', '/')}")); // @ begins a report
         await using var node = await GossipNode.StartAsync(JsonSerializer.Deserialize<NodeSetup>(setting)!.ToOptions(), log, cancellationToken: Token);
         Report($"started {node.Id} {node.Runtime.Sockets.LocalEndpoint}");

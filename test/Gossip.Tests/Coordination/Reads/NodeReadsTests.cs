@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Lists and watches that a voter answers, in virtual time.</summary>
-[Slow]
+[Real]
 public sealed class NodeReadsTests
 {
     private const int Count = 20;

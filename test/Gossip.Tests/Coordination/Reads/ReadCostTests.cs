@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Counts the bytes that a client receives on its connections.</summary>
+[Real]
 public sealed class ReadCostTests
 {
     /// <summary>Room for the client's share of the membership protocol. One foreign value is twice as large.</summary>

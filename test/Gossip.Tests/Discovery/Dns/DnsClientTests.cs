@@ -8,6 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Discovery.Dns;
 
 /// <summary>Tests the DNS client against servers that answer correctly, wrongly, late or never.</summary>
+[Real]
 public sealed class DnsClientTests
 {
     private const string Service = "_gossip._tcp.example";

@@ -11,6 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Discovery.Dns;
 
 /// <summary>Tests the DNS client against dnsmasq (Debian package dnsmasq-base).</summary>
+[Real]
 public sealed class DnsmasqTests
 {
     private const int Many = 60;

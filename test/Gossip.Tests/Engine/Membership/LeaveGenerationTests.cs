@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Engine.Membership;
 
 /// <summary>Tests a node that learns of a newer generation of itself while it leaves.</summary>
+[Real]
 public sealed class LeaveGenerationTests
 {
     private const ulong FirstFarewell = 1UL << 32;

@@ -9,6 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Engine.Membership;
 
 /// <summary>Tests that no packet can exhaust the incarnations or generations of a node.</summary>
+[Real]
 public sealed class MemberStatementTests
 {
     private const int TokenField = 1;

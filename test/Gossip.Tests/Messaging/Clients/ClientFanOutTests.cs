@@ -11,6 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>Tests messages to <see cref="Target.Clients"/>.</summary>
+[Real]
 public sealed class ClientFanOutTests
 {
     private const int Note = MessageTypeNumber.FirstUser;

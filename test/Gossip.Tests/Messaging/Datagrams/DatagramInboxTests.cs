@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Datagrams;
 
+[Real]
 public sealed class DatagramInboxTests
 {
     private const int Inline = 300;

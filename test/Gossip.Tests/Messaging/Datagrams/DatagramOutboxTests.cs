@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Datagrams;
 
+[Real]
 public sealed class DatagramOutboxTests
 {
     private const int Type = 300;

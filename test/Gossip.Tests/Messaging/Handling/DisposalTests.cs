@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Disposing a handler or a subscription waits for its running calls, and answers or passes on the others.</summary>
+[Real]
 public class DisposalTests
 {
     private const int Type = TestCluster.Type;

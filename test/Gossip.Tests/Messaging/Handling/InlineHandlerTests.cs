@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Handlers that the reading thread calls.</summary>
+[Real]
 public sealed class InlineHandlerTests
 {
     private const int Type = TestCluster.Type;

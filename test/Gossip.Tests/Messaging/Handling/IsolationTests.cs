@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Reused slots and rented memory carry no state from one message to the next.</summary>
+[Real]
 public class IsolationTests
 {
     private const int Type = TestCluster.Type;

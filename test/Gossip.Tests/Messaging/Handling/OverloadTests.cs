@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Tests the limits of <c>HandlerDispatcher</c> when handlers are slow, hang or get too many messages.</summary>
+[Real]
 public class OverloadTests
 {
     private const int Type = TestCluster.Type;

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>The lanes to one node in a <c>LaneTable</c>, with calls in an order that threads seldom have.</summary>
+[Real]
 public class LanePeerTests
 {
     private const int Type = TestCluster.Type;

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Messaging.Lanes;
 /// <summary>
 /// Both sides of a lane, <c>OutgoingLane</c> and <c>IncomingLane</c>, as state machines on a network that loses, repeats and reorders packets.
 /// </summary>
+[Real]
 public class LaneTests
 {
     private const int Type = TestCluster.Type;

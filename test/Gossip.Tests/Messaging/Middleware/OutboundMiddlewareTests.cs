@@ -4,6 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Middleware;
 
 /// <summary>Outbound middleware, and the retries of idempotent requests.</summary>
+[Real]
 public class OutboundMiddlewareTests
 {
     private const int Type = TestCluster.Type;

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Parts;
 
 /// <summary>Messages that are larger than a frame.</summary>
+[Real]
 public class PartSenderTests
 {
     private const int Type = TestCluster.Type;

@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Payloads;
 
+[Real]
 public sealed class PayloadCompressionTests
 {
     private const int Type = TestCluster.Type;

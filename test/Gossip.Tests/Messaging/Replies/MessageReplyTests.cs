@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Replies;
 
 /// <summary>Tests the type and the headers of replies.</summary>
+[Real]
 public sealed class MessageReplyTests
 {
     private const int Type = TestCluster.Type;

@@ -10,6 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Tests best-effort messages between nodes with different transports.</summary>
+[Real]
 public sealed class BestEffortSenderTests
 {
     private const int TextType = 300;

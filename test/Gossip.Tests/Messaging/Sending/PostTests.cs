@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Fire-and-forget messages of <c>GossipMessaging</c>.</summary>
+[Real]
 public class PostTests
 {
     private const int Type = TestCluster.Type;

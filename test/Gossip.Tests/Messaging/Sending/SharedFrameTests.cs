@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Messages that share a frame, and receipts for several messages.</summary>
+[Real]
 public class SharedFrameTests
 {
     private const int Type = TestCluster.Type;

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>Requests and failure detection during a long stream at full speed.</summary>
 [Collection(MeasuredAlone.Name)]
+[Real]
 public sealed class LongStreamTests
 {
     private const int Type = 142;

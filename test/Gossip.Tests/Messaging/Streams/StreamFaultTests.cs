@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>Streams that end early, and the errors that <c>GossipStreams</c> and <c>GossipStream</c> report on both sides.</summary>
+[Real]
 public sealed class StreamFaultTests : IAsyncDisposable
 {
     private const int Type = 141;

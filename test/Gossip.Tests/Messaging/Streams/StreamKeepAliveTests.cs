@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>Idle streams keep their connection open. Nodes without streams run no timer.</summary>
+[Real]
 public sealed class StreamKeepAliveTests
 {
     private const int Type = 144;

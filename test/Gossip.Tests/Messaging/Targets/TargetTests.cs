@@ -2,6 +2,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Targets;
 
+[Real]
 public class TargetTests
 {
     private const int Type = TestCluster.Type;

@@ -7,6 +7,7 @@ using static Gossip.Tests.Messaging.Topics.TopicActs;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Topics between real nodes.</summary>
+[Real]
 public class GossipTopicsTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>The member through which a client subscribes stops cleanly, in virtual time.</summary>
-[Slow]
+[Real]
 public sealed class ProxyHandoverTests
 {
     private const int Rounds = 40;

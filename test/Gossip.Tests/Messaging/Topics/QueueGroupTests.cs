@@ -6,6 +6,7 @@ using static Gossip.Tests.Messaging.Topics.TopicActs;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Subscriptions that share their publications, between real nodes.</summary>
+[Real]
 public class QueueGroupTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

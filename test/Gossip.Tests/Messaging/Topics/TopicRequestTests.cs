@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Tests requests to topics, between whole nodes in virtual time.</summary>
+[Real]
 public sealed class TopicRequestTests : IAsyncLifetime
 {
     private const int Type = 300;

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Addresses;
 
 /// <summary>Packets and connections from outside the allowed networks are dropped before they are read.</summary>
+[Real]
 public sealed class NetworkGateTests
 {
     private const string Elsewhere = "203.0.113.0/24";

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Channels;
 
+[Real]
 public class GossipChannelsTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

@@ -11,6 +11,7 @@ namespace Gossip.Tests.Node.Diagnostics;
 
 /// <summary>Tests the metrics (<c>GossipMetrics</c>) and the traces of running nodes.</summary>
 [Collection(MeasuredAlone.Name)] // a listener changes how all nodes of the process send and handle
+[Real]
 public sealed partial class DiagnosticsTests
 {
     private const int TextType = 300;

@@ -10,6 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Hooks;
 
 /// <summary>The events that a node passes to its hooks.</summary>
+[Real]
 public sealed class HookFeedTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

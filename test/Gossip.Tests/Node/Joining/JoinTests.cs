@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Joining;
 
 /// <summary>What JoinAsync answers for each address.</summary>
+[Real]
 public class JoinTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -11,6 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Joining;
 
 /// <summary>Joins through names with several addresses, over a transport that reaches no real node.</summary>
+[Real]
 public sealed class JoinerTests : IAsyncDisposable
 {
     private static readonly NodeEndpoint Self = TestNodes.Endpoint('a');

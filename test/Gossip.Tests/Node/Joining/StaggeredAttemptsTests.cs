@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Joining;
 
+[Real]
 public sealed class StaggeredAttemptsTests
 {
     private readonly TestClock _clock = new();

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Options;
 
 /// <summary>Tests the defaults and the validation of <c>GossipOptions</c>.</summary>
+[Real]
 public sealed class GossipOptionsValidatorTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
+[Real]
 public sealed class PumpFailureTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

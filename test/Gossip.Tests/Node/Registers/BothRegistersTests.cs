@@ -10,6 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>The status, the health check and the recovery cover the table and the lock store, in virtual time.</summary>
+[Real]
 public sealed class BothRegistersTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

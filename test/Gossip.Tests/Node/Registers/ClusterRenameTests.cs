@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Data directories move to another cluster name. The table and the store work under the name that has a majority of them.</summary>
+[Real]
 public sealed class ClusterRenameTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("gossip-rename-").FullName;

@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Voters whose data directories are damaged, replaced or slow to open.</summary>
-[Slow]
+[Real]
 public sealed class DamagedVoterTests : IAsyncLifetime
 {
     private const string Store = "coordination";

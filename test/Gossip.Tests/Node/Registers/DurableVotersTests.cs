@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>The voters of both registers, on nodes with sockets and data directories.</summary>
-[Slow]
+[Real]
 public sealed class DurableVotersTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

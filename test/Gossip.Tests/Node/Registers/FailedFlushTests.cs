@@ -9,7 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Tests a node that cannot write to its disk.</summary>
-[Slow]
+[Real]
 public sealed class FailedFlushTests
 {
     private const string DirectoryVariable = "GOSSIP_TEST_DIRECTORY";
@@ -24,7 +24,7 @@ public sealed class FailedFlushTests
         try
         {
             var (exitCode, output) = await ChildTest.RunAsync(typeof(FailedFlushTests), nameof(In_a_child_flushes_fail), (DirectoryVariable, directory.FullName));
-            Assert.True(exitCode == 0 && output.Contains("Total: 1", StringComparison.Ordinal), output);
+            Assert.True(exitCode == 0, output);
 
             await using var node = await GossipNode.StartAsync(Options(directory.FullName), cancellationToken: Token);
             Assert.NotNull((await node.Table.ReadAllAsync(Token)).Find("before"));
@@ -61,8 +61,7 @@ public sealed class FailedFlushTests
             Awaiting.UntilAsync(async () => condition(await new GossipHealthCheck(failing).CheckHealthAsync(new HealthCheckContext(), Token)));
     }
 
-    [Fact(Explicit = true)]
-    public async Task In_a_child_flushes_fail()
+    internal static async Task In_a_child_flushes_fail()
     {
         using var log = new LogLines();
         var options = Options(Environment.GetEnvironmentVariable(DirectoryVariable)!);

@@ -9,7 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>The voters of both registers on whole nodes, in virtual time.</summary>
-[Slow]
+[Real]
 public sealed class NodeVotersTests
 {
     /// <summary>Longer than any wait for a voter.</summary>

@@ -7,6 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
+[Real]
 public sealed class NoticePublisherTests
 {
     [Fact]

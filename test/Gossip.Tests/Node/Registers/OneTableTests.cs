@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>A restart creates no second table, and two tables that exist are reported and stay apart.</summary>
-[Slow]
+[Real]
 public sealed class OneTableTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -8,6 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Replicas on one machine have the same data directory setting.</summary>
+[Real]
 public sealed class ReplicaDirectoryTests : IAsyncDisposable
 {
     private readonly LocalCluster _cluster = new() { StopsAtOnce = true };

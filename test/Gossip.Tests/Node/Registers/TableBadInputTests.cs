@@ -9,7 +9,7 @@ namespace Gossip.Tests.Node.Registers;
 /// <summary>
 /// Faults of a table's directory or disk, and calls at the wrong time. Each gets a typed error, and no data is lost. Covers <c>AgreementHost</c>.
 /// </summary>
-[Slow]
+[Real]
 public sealed class TableBadInputTests : IDisposable
 {
     private const int RowBytes = 64 * 1024;

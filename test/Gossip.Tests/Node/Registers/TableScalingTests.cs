@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Real nodes shut down in order, down to the last one, and start again. Covers how <c>AgreementHost</c> leaves the register.</summary>
-[Slow]
+[Real]
 public sealed class TableScalingTests : IAsyncDisposable
 {
     private const int First = 3;

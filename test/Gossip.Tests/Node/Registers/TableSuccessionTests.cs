@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Bootstrap by a number of nodes, and succession of the table after losses, with the <c>AgreementHost</c> of real nodes.</summary>
-[Slow]
+[Real]
 public sealed class TableSuccessionTests : IAsyncDisposable
 {
     private const int Founders = 3;
@@ -36,10 +36,10 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     public async Task Two_of_three_expected_nodes_bootstrap_one_table()
     {
         var first = await FounderAsync(0);
-        await UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 bootstrap nodes are present, 2 are needed", StringComparison.Ordinal));
+        await Awaiting.UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 bootstrap nodes are present, 2 are needed", StringComparison.Ordinal));
 
         var second = await FounderAsync(1);
-        await UntilAsync(async () => (await second.GetTableStatusAsync(Token)).IsFounded && (await first.GetTableStatusAsync(Token)).IsFounded);
+        await Awaiting.UntilAsync(async () => (await second.GetTableStatusAsync(Token)).IsFounded && (await first.GetTableStatusAsync(Token)).IsFounded);
         await WriteAsync(first, "first");
         var third = await FounderAsync(2);
         await WriteAsync(third, "third");
@@ -67,7 +67,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var after = await WriteAsync(reader, "after");
         Assert.True(after > version + TableState.SuccessorJump, $"{version}, then {after}");
         Assert.Equal(["after", "before"], await KeysAsync(reader));
-        await UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(LineageAsync))).Distinct().Count() == 1);
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(LineageAsync))).Distinct().Count() == 1);
     }
 
     /// <summary>The seeds forgot the table and find each other at once. The node that remembers it is in no list.</summary>
@@ -76,7 +76,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     {
         var addresses = await FreeAddressesAsync(Founders);
         var seeds = await Task.WhenAll(addresses.Select(address => SeedAsync(address, addresses)));
-        await UntilAsync(async () => (await Task.WhenAll(seeds.Select(seed => seed.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(seeds.Select(seed => seed.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
         var reader = await ReaderAsync(isDurable: false);
         await WriteAsync(reader, "before");
         Assert.Equal(["before"], await KeysAsync(reader));
@@ -85,7 +85,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         await Task.WhenAll(seeds.Select(_cluster.KillAsync));
         await Task.WhenAll(addresses.Select(address => SeedAsync(address, addresses)));
 
-        await UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(LineageAsync))).All(lineage => lineage.Parent == before.Incarnation));
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(LineageAsync))).All(lineage => lineage.Parent == before.Incarnation));
         Assert.Equal(["before"], await KeysAsync(reader));
     }
 
@@ -96,14 +96,14 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var addresses = await FreeAddressesAsync(1);
         var seed = await SeedAsync(addresses[0], addresses);
         GossipNode[] others = [await _cluster.AddAsync(Voter), await _cluster.AddAsync(Voter)];
-        await UntilAsync(async () => (await Task.WhenAll(others.Select(other => other.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: 3 }));
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(others.Select(other => other.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: 3 }));
         await WriteAsync(others[0], "before");
         var before = await LineageAsync(others[0]);
 
         await _cluster.KillAsync(seed);
         seed = await SeedAsync(addresses[0], addresses);
 
-        await UntilAsync(async () => (await seed.GetTableStatusAsync(Token)).IsFounded);
+        await Awaiting.UntilAsync(async () => (await seed.GetTableStatusAsync(Token)).IsFounded);
         Assert.Equal(before.Incarnation, (await LineageAsync(seed)).Incarnation);
         Assert.Equal(["before"], await KeysAsync(seed));
 
@@ -117,7 +117,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var version = await WriteAsync(reader, "before");
         await _cluster.KillAsync(voters[0]);
         await _cluster.KillAsync(voters[1]);
-        await UntilAsync(async () => !(await voters[2].GetTableStatusAsync(Token)).HasQuorum);
+        await Awaiting.UntilAsync(async () => !(await voters[2].GetTableStatusAsync(Token)).HasQuorum);
 
         reader.TableOrNull!.Client.Timeout = Timeout;
         var refused = await Assert.ThrowsAsync<TableUnavailableException>(() => WriteAsync(reader, "refused"));
@@ -129,7 +129,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
         var succession = await voters[2].TableRecovery.RecoverAsync(Token).WaitAsync(Patience, Token);
         Assert.Equal(1, succession.Ordinal);
-        await UntilAsync(async () => (await LineageAsync(reader)).Incarnation == succession.Successor);
+        await Awaiting.UntilAsync(async () => (await LineageAsync(reader)).Incarnation == succession.Successor);
         var after = await WriteAsync(reader, "after");
         Assert.True(after > version + TableState.SuccessorJump, $"{version}, then {after}");
         Assert.Equal(["after", "before"], await KeysAsync(reader));
@@ -137,18 +137,18 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
         // A node that missed a succession follows the successor.
         var back = await FounderAsync(0, isDurable: true);
-        await UntilAsync(async () => (await LineageAsync(back)).Incarnation == succession.Successor);
+        await Awaiting.UntilAsync(async () => (await LineageAsync(back)).Incarnation == succession.Successor);
         Assert.Equal(["after", "before"], await KeysAsync(back));
 
         // A node that missed two successors, and meets no member that knows the first one, cannot recognise the second one.
         await _cluster.KillAsync(back);
         await _cluster.KillAsync(voters[2]);
-        await UntilAsync(async () => !(await reader.GetTableStatusAsync(Token)).HasQuorum);
+        await Awaiting.UntilAsync(async () => !(await reader.GetTableStatusAsync(Token)).HasQuorum);
         Assert.Equal(2, (await reader.TableRecovery.RecoverAsync(Token).WaitAsync(Patience, Token)).Ordinal);
         await _cluster.KillAsync(reader);
         reader = await ReaderAsync(isDurable: true);
         var stranger = await FounderAsync(1, isDurable: true);
-        await UntilAsync(async () => await SupersessionAsync(stranger) is not null);
+        await Awaiting.UntilAsync(async () => await SupersessionAsync(stranger) is not null);
         stranger.TableOrNull!.Client.Timeout = Timeout;
         var superseded = await Assert.ThrowsAsync<TableSupersededException>(() => stranger.Table.ReadAllAsync(Token));
         Assert.Contains("remove its data directory", superseded.Message, StringComparison.Ordinal);
@@ -165,9 +165,9 @@ public sealed class TableSuccessionTests : IAsyncDisposable
             voters[i] = await FounderAsync(i, isDurable);
         }
 
-        await UntilAsync(async () => (await Task.WhenAll(voters.Select(voter => voter.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(voters.Select(voter => voter.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
         var reader = await ReaderAsync(isDurable);
-        await UntilAsync(async () => (await reader.GetTableStatusAsync(Token)).Acceptors.Length == Founders);
+        await Awaiting.UntilAsync(async () => (await reader.GetTableStatusAsync(Token)).Acceptors.Length == Founders);
         return (voters, reader);
     }
 
@@ -231,6 +231,4 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     private static Task<Lineage> LineageAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.Lineage, Token);
 
     private static Task<string?> SupersessionAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.DescribeSupersedingRegister(), Token);
-
-    private static Task UntilAsync(Func<Task<bool>> condition) => Awaiting.UntilAsync(condition);
 }

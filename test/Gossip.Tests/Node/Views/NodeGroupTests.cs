@@ -4,6 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Views;
 
+[Real]
 public class NodeGroupTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

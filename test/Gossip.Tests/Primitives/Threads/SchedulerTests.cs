@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Primitives;
 
 /// <summary>The library's own threads and timers.</summary>
+[Real]
 public sealed class SchedulerTests
 {
     private static readonly Scheduler Own = Scheduler.For(TimeProvider.System);

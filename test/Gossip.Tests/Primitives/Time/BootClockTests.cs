@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Primitives;
 
 /// <summary>The platform's clock that counts sleep.</summary>
+[Real]
 public sealed class BootClockTests
 {
     [Fact]

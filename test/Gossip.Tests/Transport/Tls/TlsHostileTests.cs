@@ -7,6 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Transport.Tls;
 
 /// <summary>Tests a TLS port against invalid, unfinished and silent connections.</summary>
+[Real]
 public sealed class TlsHostileTests
 {
     private const int Rounds = 300;

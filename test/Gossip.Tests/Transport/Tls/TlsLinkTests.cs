@@ -1,10 +1,11 @@
 using Gossip.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
 
 namespace Gossip.Tests.Transport.Tls;
 
 /// <summary>Runs the connection tests over TLS.</summary>
-[Slow]
+[Real]
 public sealed class TlsLinkTests : StreamConnectionTests
 {
     private protected override TransportOptions Over(TransportOptions options)

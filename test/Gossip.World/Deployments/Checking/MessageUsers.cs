@@ -7,6 +7,7 @@ namespace Gossip.World;
 internal sealed class MessageUsers(NodeWorld world, Faults faults)
 {
     private const int Type = 200;
+    private const int StepsBetweenPublications = 50;
     private const string Topic = "news";
 
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(3);
@@ -63,12 +64,15 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults)
         else if (!process.Node.Options.Client && _subscribedAt.Count > 0)
         {
             // A handover is over in milliseconds, so publications are frequent while a member stops.
-            do
+            for (var step = 0; step < StepsBetweenPublications && process.IsRunning; step++)
             {
-                world.Watch(PublishAsync(process));
-                await process.PassAsync(0.01);
+                if (step == 0 || world.Processes.Exists(static other => other is { IsEnding: true, Ended.IsCompleted: false, Time.IsPaused: false }))
+                {
+                    world.Watch(PublishAsync(process));
+                }
+
+                await process.PassAsync(0.02);
             }
-            while (process.IsRunning && world.Processes.Exists(static other => other is { IsEnding: true, Ended.IsCompleted: false, Time.IsPaused: false }));
         }
     }
 
@@ -82,7 +86,7 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults)
         foreach (var (client, since) in _subscribedAt)
         {
             // The publisher has run since before the subscription, so the client has always had a member to turn to.
-            if (since < sentAt - Settling && publisher.RunningSince < since && publisher.IsRunning && faults.CountSince(since, FaultKinds.All) == 0)
+            if (since < sentAt && publisher.RunningSince < since && publisher.IsRunning && client.IsRunning && faults.CountSince(since, FaultKinds.All) == 0)
             {
                 world.Counts.Count(_begun.Contains((number, client))
                     ? Happening.Published

@@ -4,7 +4,6 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics.Interests;
 
 /// <summary>The pages that <c>InterestSet</c> writes and <c>InterestCopy</c> reads, without nodes.</summary>
-[Slow]
 public class InterestPageTests
 {
     private const int Many = 100_000;

@@ -1,0 +1,65 @@
+using System.Text.RegularExpressions;
+using Gossip.Tests.Wire;
+using Xunit;
+
+namespace Gossip.Tests.Architecture;
+
+/// <summary>Keeps the default test run repeatable, by the text of the tests.</summary>
+public sealed partial class TierTests
+{
+    /// <summary>These wait for threads or for a process, but no result depends on the time that it takes.</summary>
+    private static readonly string[] Harmless = ["Awaiting", "LogLines", "TestThreads", "WorldProcess", "Program", nameof(TierTests)];
+
+    [Fact]
+    public void Class_that_uses_real_sockets_clocks_or_processes_is_marked()
+    {
+        var sources = ReadSources();
+        var reasons = sources.Where(static source => RealThing().IsMatch(source.Text)).ToDictionary(static source => source, static source => RealThing().Match(source.Text).Value);
+        var helpers = new Queue<Source>(reasons.Keys.Where(static source => !source.HasTests));
+        while (helpers.TryDequeue(out var helper))
+        {
+            var name = new Regex($@"\b{helper.Name}\b");
+            foreach (var user in sources.Where(user => (helper.Project == "Gossip.Tests" || helper.Project == user.Project) && name.IsMatch(user.Text)))
+            {
+                if (reasons.TryAdd(user, helper.Name) && !user.HasTests)
+                {
+                    helpers.Enqueue(user);
+                }
+            }
+        }
+
+        Assert.Contains(reasons.Keys, static source => source.HasTests);
+        var unmarked = reasons.Where(static pair => pair.Key.HasTests && !Mark().IsMatch(pair.Key.Text)).Select(static pair => $"{pair.Key.Name} uses {pair.Value}").ToList();
+        Assert.True(unmarked.Count == 0, $"Mark these classes with [Real]:\n{string.Join('\n', unmarked)}");
+    }
+
+    [Fact]
+    public void Smoke_tests_do_not_share_an_assembly_with_the_simulations() =>
+        Assert.DoesNotContain(ReadSources(), static source => source.Project == "Gossip.Tests" && source.Text.Contains("[Smoke]", StringComparison.Ordinal));
+
+    /// <summary>Reads the files of the test projects, without comments. The parts of a partial class count as one.</summary>
+    private static List<Source> ReadSources() =>
+    [
+        .. from project in Directory.GetDirectories(Path.Combine(RepositoryFile.Folder, "test"), "*.Tests")
+           from file in Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories)
+           let name = Path.GetFileName(file).Split('.')[0]
+           where !Harmless.Contains(name) && Path.GetRelativePath(project, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj" or "Programs")
+           group Comment().Replace(File.ReadAllText(file), "") by (Project: Path.GetFileName(project), Folder: Path.GetDirectoryName(file), Name: name) into parts
+           select new Source(parts.Key.Project, parts.Key.Name, string.Join('\n', parts)),
+    ];
+
+    [GeneratedRegex(@"\b(GossipTestCluster|GossipNode\.StartAsync|Process\.Start|new Socket\(|SocketTransport\.Bind|TcpListener|TcpClient|UdpClient|FreePorts"
+        + @"|WebApplication\.Create|TestClusterBuilder|Awaiting\.Until|new Thread\(|Thread\.Sleep|[hH]ost\.StartAsync|Task\.Delay\((?![^;]*(Infinite|[cC]lock|[tT]ime\b)))")]
+    private static partial Regex RealThing();
+
+    [GeneratedRegex(@"^\[(Real|Long)\]", RegexOptions.Multiline)]
+    private static partial Regex Mark();
+
+    [GeneratedRegex(@"^ *//.*", RegexOptions.Multiline)]
+    private static partial Regex Comment();
+
+    private sealed record Source(string Project, string Name, string Text)
+    {
+        public bool HasTests => Name.EndsWith("Tests", StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,30 @@
+using Xunit;
+
+namespace Gossip.Tests.Simulation;
+
+/// <summary>Whole nodes in simulated time, through what operators do to them. A failure prints the command that repeats it.</summary>
+public sealed class WorldTests
+{
+    [Fact]
+    public Task Scripts_violate_no_rule() => PlayAsync("scripts");
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Random_deployments_violate_no_rule() => PlayAsync($"deployments 1 {LongAttribute.Size(sample: 10, whole: 100)}");
+
+    [Fact]
+    [Long(IsPatient = true)]
+    public async Task Seed_gives_the_same_run_in_another_process_and_after_other_seeds()
+    {
+        var runs = await Task.WhenAll(PlayAsync("deployments 31 10"), PlayAsync("deployments 33 8"));
+
+        Assert.Equal(runs[0][2..10], runs[1][..8]);
+    }
+
+    private static async Task<string[]> PlayAsync(string arguments)
+    {
+        var (exitCode, output) = await WorldProcess.RunAsync(arguments);
+        Assert.True(exitCode == 0, output);
+        return output.Split('\n');
+    }
+}
