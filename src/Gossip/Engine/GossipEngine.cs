@@ -52,7 +52,7 @@ internal sealed class GossipEngine
         _leave = new LeaveProtocol(_context);
         _broadcasts = new Broadcasts(_context, _window, _repair, broadcastTiming);
         _contact = new ClientContact(_context, _antiEntropy);
-        _calls = new TableCalls(_context, _join, _ownFacts);
+        _calls = new TableCalls(_context, _join, _detector, _ownFacts);
         _packets = new PacketHandler(
             _context, _rules, _detector, _paths, _antiEntropy, _facts, _join, _leave, _introduction, _broadcasts, _repair, _contact, _calls);
         _rules.Revived = CatchUpWith;
@@ -364,6 +364,7 @@ internal sealed class GossipEngine
             if (member.Endpoint == endpoint && member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive)
             {
                 _detector.StartProbe(member);
+                _calls.OnConnectionEnded(member);
                 return true;
             }
         }

@@ -10,6 +10,7 @@ internal static class Scripts
     {
         ["seed-restart"] = On(new(3, Seeds: 1), static cluster => RestartSeedAsync(cluster, seconds: 8)),
         ["seed-with-new-disk"] = On(new(3, Seeds: 1, Directories.All), static cluster => RestartSeedAsync(cluster, seconds: 300)),
+        ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
         ["cut-link-one-way"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30, isOneWay: true)),
@@ -36,6 +37,18 @@ internal static class Scripts
         cluster.IsIdle = true;
         await cluster.World.PassAsync(seconds);
         await cluster.StartAsync(cluster[0]);
+    }
+
+    private static async Task ReplaceSeedAtOnceAsync(Deployment cluster)
+    {
+        await RestartSeedAsync(cluster, seconds: 1); // the other node becomes the voter
+        for (var round = 0; round < 20; round++)
+        {
+            await cluster.World.PassAsync(4);
+            await cluster.CrashAsync(cluster[0]);
+            cluster.Replace(cluster[0]);
+            await cluster.StartAsync(cluster[0]);
+        }
     }
 
     private static async Task SucceedBesideSlowStoreAsync(Deployment cluster)

@@ -82,7 +82,7 @@ public sealed class FailedFlushTests
         await node.StopAsync(new CancellationToken(canceled: true));
         foreach (var write in writes)
         {
-            await Assert.ThrowsAnyAsync<GossipException>(write.InTime);
+            await Assert.ThrowsAnyAsync<GossipException>(() => write.InTime());
         }
     }
 

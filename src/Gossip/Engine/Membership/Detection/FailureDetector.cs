@@ -179,7 +179,7 @@ internal sealed class FailureDetector
         return null;
     }
 
-    private bool IsBeingProbed(Member member)
+    public bool IsBeingProbed(Member member)
     {
         foreach (var probe in _probes)
         {

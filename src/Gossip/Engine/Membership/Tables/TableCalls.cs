@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 /// call its address for as long as it is away, without backoff, and it listens for a moment before it creates a table. Calls also keep track of another
 /// table's members, once one of them has been met.
 /// </summary>
-internal sealed class TableCalls(EngineContext context, JoinProtocol join, OwnFacts facts)
+internal sealed class TableCalls(EngineContext context, JoinProtocol join, FailureDetector detector, OwnFacts facts)
 {
     /// <summary>In a larger cluster each member calls less often, so that an address gets no more calls than from this many.</summary>
     private const int MaxCallers = 8;
@@ -22,6 +22,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, OwnFa
     /// <summary>No caller waits for such a join, and other joins without a caller count down from -1.</summary>
     private const long JoinToken = long.MinValue;
 
+    private readonly List<Member> _doubted = [];
     private TableRivalry? _rivalry;
     private TableRivalry? _announced;
     private int _unanswered;
@@ -39,7 +40,17 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, OwnFa
     public void SetTable(OwnTable? table)
     {
         Guard.Own = table;
-        _nextCall = table is { Founders.Count: > 0 } ? Math.Min(_nextCall, Now) : long.MaxValue;
+        _nextCall = table is { Founders.Count: > 0 } ? Math.Min(_nextCall, Now) : _nextCall;
+    }
+
+    /// <summary>Calls a member until its probe has ended. Its process may have crashed, and the next one can start before any member suspects it.</summary>
+    public void OnConnectionEnded(Member member)
+    {
+        if (Guard.Own is not null && !_doubted.Contains(member))
+        {
+            _doubted.Add(member);
+            _nextCall = Math.Min(_nextCall, Now + context.Timing.CallInterval.Ticks);
+        }
     }
 
     public bool IsCalling(in NodeEndpoint address) => Guard.Own?.Founders.Contains(address) == true;
@@ -53,13 +64,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, OwnFa
 
         if (Now >= _nextCall)
         {
-            var half = context.Timing.CallInterval.Ticks * Math.Max(1, context.Table.PresentCount / MaxCallers) / 2;
-            _nextCall = Now + half + context.Random.NextTicks(half);
-            var usesConnection = ++_calls % CallsPerConnection == 0;
-            foreach (var founder in Guard.Own!.Founders)
-            {
-                Call(founder, usesConnection);
-            }
+            CallFounders();
         }
 
         if (Now >= _nextRivalCall)
@@ -97,6 +102,19 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, OwnFa
         {
             var writer = WriteCall(isAnswer: call is not null);
             context.Packets.Reply(ref writer, source, null);
+        }
+    }
+
+    private void CallFounders()
+    {
+        _doubted.RemoveAll(member => !detector.IsBeingProbed(member));
+        _nextCall = long.MaxValue;
+        var half = context.Timing.CallInterval.Ticks * Math.Max(1, context.Table.PresentCount / MaxCallers) / 2;
+        var usesConnection = ++_calls % CallsPerConnection == 0;
+        foreach (var address in Guard.Own!.Founders.Union(_doubted.Select(static member => member.Endpoint)))
+        {
+            _nextCall = Now + half + context.Random.NextTicks(half);
+            Call(address, usesConnection);
         }
     }
 
