@@ -22,11 +22,12 @@ internal sealed class Removals
     public async Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken)
     {
         _node.GetRunningRuntime(nameof(ForgetAsync));
+        var isForgotten = await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
         try
         {
-            if (!_node.SpreadsFacts && await RequestForgetAsync(id, cancellationToken).ConfigureAwait(false))
+            if (isForgotten && !_node.SpreadsFacts)
             {
-                return true;
+                await AskMembersAsync(id, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (RequestException e)
@@ -34,7 +35,7 @@ internal sealed class Removals
             GossipLog.ForgottenLocally(_node.Logger, id.DisplayName, e.Message);
         }
 
-        return await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
+        return isForgotten;
     }
 
     public async Task<bool> RequestForgetAsync(NodeId id, CancellationToken cancellationToken)
@@ -45,11 +46,17 @@ internal sealed class Removals
             return await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
         }
 
-        if (_node.View.Find(id) is not { IsPresent: false })
+        if (_node.View.Find(id) is not { IsPresent: false } || !await AskMembersAsync(id, cancellationToken).ConfigureAwait(false))
         {
             return false;
         }
 
+        await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task<bool> AskMembersAsync(NodeId id, CancellationToken cancellationToken)
+    {
         var payload = new byte[NodeId.Size];
         id.Write(payload);
         var answers = await _messages.AskMembersAsync(_node.View, ForgetMessageType, MessagePayload.FromBytes(payload), cancellationToken)
@@ -62,13 +69,7 @@ internal sealed class Removals
                 : new MemberUnreachableException("No member can be reached. A client needs one in order to remove a dead member.");
         }
 
-        if (!answers.Any(static member => member.Answer.Outcome == SendOutcome.Handled && member.Answer.Reply.Encoded.Span is [1]))
-        {
-            return false;
-        }
-
-        await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
-        return true;
+        return answers.Any(static member => member.Answer.Outcome == SendOutcome.Handled && member.Answer.Reply.Encoded.Span is [1]);
     }
 
     private Task<bool> ForgetLocallyAsync(NodeId id, CancellationToken cancellationToken) =>
