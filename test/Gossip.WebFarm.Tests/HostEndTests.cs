@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Xunit;
-using ZiggyCreatures.Caching.Fusion;
 
 namespace Gossip.WebFarm.Tests;
 
