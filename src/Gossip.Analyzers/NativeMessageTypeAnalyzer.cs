@@ -6,18 +6,18 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Gossip.Analyzers;
 
 /// <summary>
-/// Warns when a trimmed or native program registers a message type that uses attributes of the MessagePack library. MessagePack generates code for
-/// such types at run time, which these programs do not support, so the registration would fail.
+/// Warns when a native AOT program registers a message type that uses attributes of the MessagePack library. MessagePack generates code for such
+/// types at run time, which native AOT does not support, so the registration would fail.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
 {
-    private const string TrimAnalyzerProperty = "build_property.EnableTrimAnalyzer"; // PublishTrimmed and PublishAot set this property to true
+    private const string AotAnalyzerProperty = "build_property.EnableAotAnalyzer"; // PublishAot sets this property to true
 
     private static readonly DiagnosticDescriptor Rule = new(
         "GOSSIP001",
         "Message type needs code that is generated at run time",
-        "MessagePack generates code at run time for the attributes of {0}, which trimming and native AOT do not support. Register {1} with a codec: "
+        "MessagePack generates code at run time for the attributes of {0}, which native AOT does not support. Register {1} with a codec: "
         + "JsonCodec.Default, or a MessagePackCodec with a converter for {0}.",
         "Gossip",
         DiagnosticSeverity.Warning,
@@ -31,8 +31,8 @@ internal sealed class NativeMessageTypeAnalyzer : DiagnosticAnalyzer
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.RegisterCompilationStartAction(static start =>
         {
-            if (start.Options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(TrimAnalyzerProperty, out var setting)
-                && setting.Equals("true", StringComparison.OrdinalIgnoreCase)
+            if (start.Options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(AotAnalyzerProperty, out var aotSetting)
+                && aotSetting.Equals("true", StringComparison.OrdinalIgnoreCase)
                 && start.Compilation.GetTypeByMetadataName("Gossip.MessageTypeRegistry") is { } registry)
             {
                 start.RegisterOperationAction(operation => Check(operation, registry), OperationKind.Invocation);

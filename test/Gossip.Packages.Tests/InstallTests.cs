@@ -96,16 +96,12 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>The registration for a host reaches most of the library. Of the three small packages, the trimmer keeps and checks all code.</summary>
     [Fact]
-    public async Task Packages_in_a_trimmed_program_give_no_warning()
-    {
-        await workshop.WithPackagesAsync();
-        var folder = workshop.NewFolder();
-        File.Copy(Path.Combine(AppContext.BaseDirectory, "Programs", "Trimmed", "Program.cs"), Path.Combine(folder, "Program.cs"));
-        File.Copy(Path.Combine(AppContext.BaseDirectory, "Programs", "Trimmed", "Project.xml"), Path.Combine(folder, "App.csproj"));
-        var output = await workshop.SdkAsync(folder, "publish", "--use-current-runtime", "--output", "out");
-        Assert.DoesNotContain("warning IL", output, StringComparison.Ordinal);
-        Assert.Contains("received 2 lamps, and stored 2 lamps", await Workshop.RunAsync(folder, Path.Combine(folder, "out", "App")), StringComparison.Ordinal);
-    }
+    public async Task Packages_in_a_trimmed_program_give_no_warning() =>
+        Assert.DoesNotContain("warning IL", await PublishTrimmedAsync("Trimmed", "received 2 lamps, and stored 2 lamps"), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Trimmed_program_writes_a_type_by_the_attributes_of_MessagePack() =>
+        Assert.DoesNotContain("GOSSIP001", await PublishTrimmedAsync("TrimmedAttributes", "stored 2 of tea as 92A374656102"), StringComparison.Ordinal);
 
     [Fact]
     public async Task Tool_is_installed_and_runs()
@@ -267,4 +263,16 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     /// <summary>The port and the generation of a silo in its log.</summary>
     [GeneratedRegex(@"SiloAddress S127\.0\.0\.1:(?<port>11111:\d+)", RegexOptions.ExplicitCapture)]
     private static partial Regex SiloAddress();
+
+    /// <summary>Publishes a program and checks what it prints. Returns the output of the build.</summary>
+    private async Task<string> PublishTrimmedAsync(string program, string said)
+    {
+        await workshop.WithPackagesAsync();
+        var folder = workshop.NewFolder();
+        File.Copy(Path.Combine(AppContext.BaseDirectory, "Programs", program, "Program.cs"), Path.Combine(folder, "Program.cs"));
+        File.Copy(Path.Combine(AppContext.BaseDirectory, "Programs", "Trimmed", "Project.xml"), Path.Combine(folder, "App.csproj"));
+        var output = await workshop.SdkAsync(folder, "publish", "--use-current-runtime", "--output", "out");
+        Assert.Contains(said, await Workshop.RunAsync(folder, Path.Combine(folder, "out", "App")), StringComparison.Ordinal);
+        return output;
+    }
 }

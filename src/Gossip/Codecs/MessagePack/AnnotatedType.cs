@@ -7,7 +7,7 @@ namespace Gossip.Codecs;
 /// <summary>
 /// Inspects types with MessagePack-CSharp attributes for data that the generated formatters would silently lose: private members and derived types.
 /// </summary>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only used where FormatterSupport is available, which trimming turns off.")]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Looks only for members that the formatters find by reflection, too.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "As above.")]
 internal static class AnnotatedType
 {

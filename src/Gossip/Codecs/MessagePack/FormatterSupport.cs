@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 
 namespace Gossip.Codecs;
 
@@ -10,13 +9,15 @@ namespace Gossip.Codecs;
 /// </summary>
 internal static class FormatterSupport
 {
-#pragma warning disable IL4000 // the analyzer cannot know that the trimmer replaces IsUntrimmed with false
-    /// <summary>False with native AOT. Also false in a trimmed program, unless that program has turned the reflection of JSON on again.</summary>
+    private const string Switch = "Gossip.MessagePackFormatters";
+
+    /// <summary>False with native AOT, and in a trimmed program for which Orleans.Gossip.targets finds no use of the formatters.</summary>
     /// <remarks>The order matters: the trimmer evaluates from the left, and gives up at a value that it does not know.</remarks>
     [FeatureGuard(typeof(RequiresDynamicCodeAttribute))]
-    public static bool IsAvailable => (IsUntrimmed || JsonSerializer.IsReflectionEnabledByDefault) && RuntimeFeature.IsDynamicCodeSupported;
-
-    [FeatureGuard(typeof(RequiresUnreferencedCodeAttribute))]
-    private static bool IsUntrimmed => true;
+#pragma warning disable IL4000 // the analyzer does not understand a conjunction
+    public static bool IsAvailable => IsKept && RuntimeFeature.IsDynamicCodeSupported;
 #pragma warning restore IL4000
+
+    [FeatureSwitchDefinition(Switch)]
+    private static bool IsKept { get; } = !AppContext.TryGetSwitch(Switch, out var isKept) || isKept;
 }

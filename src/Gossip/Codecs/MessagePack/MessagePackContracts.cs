@@ -145,7 +145,9 @@ internal sealed class MessagePackContracts : IFormatterResolver
         if (!FormatterSupport.IsAvailable)
         {
             throw Unsupported(
-                type, "MessagePack-CSharp generates code at run time for its attributes and resolvers, which trimming and native AOT do not support");
+                type,
+                "MessagePack-CSharp generates code at run time for its attributes and resolvers, which native AOT does not support, "
+                + "nor a trimmed program whose property GossipMessagePackFormatters is false");
         }
 
         try
@@ -182,6 +184,6 @@ internal sealed class MessagePackContracts : IFormatterResolver
 
     /// <summary>Whether the type's members have integer keys, in which case MessagePack-CSharp writes it as an array.</summary>
     [UnconditionalSuppressMessage(
-        "Trimming", "IL2070", Justification = "Only called where FormatterSupport is available, which trimming turns off.")]
+        "Trimming", "IL2070", Justification = "Looks only for members that the formatters find by reflection, too.")]
     private static bool HasIntegerKeys(Type type) => type.GetMembers().Any(static member => member.GetCustomAttribute<KeyAttribute>()?.IntKey is not null);
 }
