@@ -8,6 +8,7 @@
 // With -p:Silo=true, from version 0.2 on:
 //
 //   fill DIRECTORY            fills a silo's new store, and prints its contents and its files, as text
+//   large DIRECTORY           the same with a large store, from version 0.3 on
 //   show DIRECTORY            prints the contents of a silo's store
 //   grow DIRECTORY            writes past the limit of version 0.2
 
@@ -30,6 +31,9 @@ switch (args)
 #if SILO
     case ["fill", var directory]:
         Console.WriteLine(string.Join('\n', await StoredSilo.WriteAsync(directory)));
+        return 0;
+    case ["large", var directory]:
+        Console.WriteLine(string.Join('\n', await StoredSilo.WriteLargeAsync(directory)));
         return 0;
     case ["show" or "grow", var directory]:
         await using (var silo = await StoredSilo.StartAsync(directory))

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Net;
 using System.Security.Cryptography;
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -21,6 +22,8 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
 
     public GossipNode Node => host.Services.GetRequiredService<GossipNode>();
 
+    private IDistributedCache Cache => host.Services.GetRequiredService<IDistributedCache>();
+
     private IReminderTable Reminders => host.Services.GetRequiredService<IReminderTable>();
 
     private IGrainStorage States => host.Services.GetRequiredKeyedService<IGrainStorage>(Storage);
@@ -37,7 +40,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
                 options.Table = new TableOptions { Founding = TableFounding.Single, DataDirectory = directory, OperationTimeout = TimeSpan.FromMinutes(1) };
             })
             .UseGossipReminders()
-            .AddGossipGrainStorage(Storage)).Build();
+            .AddGossipGrainStorage(Storage)).ConfigureServices(static services => services.AddGossipDistributedCache()).Build();
         try
         {
             await host.StartAsync();
@@ -81,6 +84,25 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         }
 
         return [.. lines, .. Pack(directory, "")]; // after an orderly stop, so that the next silo does not wait for this one
+    }
+
+    /// <summary>As <see cref="WriteAsync"/>, for a large store whose log ends with writes that evict. Needs version 0.3 or later.</summary>
+    public static async Task<string[]> WriteLargeAsync(string directory)
+    {
+        string[] lines;
+        await using (var silo = await StartAsync(directory))
+        {
+            await silo.GrowAsync();
+            for (var i = 0; i < 40; i++)
+            {
+                await silo.Node.Store.SetAsync($"cache/own/{i}", Filler(60_000, i), new SetOptions { TimeToLive = TimeSpan.FromDays(30) });
+                await silo.Cache.SetAsync($"{i}", new byte[60_000]);
+            }
+
+            lines = await silo.DescribeAsync();
+        }
+
+        return [.. lines, .. Pack(directory, "coordination"), .. Pack(directory, "")];
     }
 
     /// <summary>Lists the reminders, the states of grains, the locks, and all entries but <see cref="Expiring"/>.</summary>

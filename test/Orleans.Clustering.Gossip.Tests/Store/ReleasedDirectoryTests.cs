@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Opens a data directory that a silo of version 0.2 wrote (see test/Gossip.Compatibility).</summary>
+/// <summary>Opens data directories that silos of versions 0.2 and 0.3 wrote (see test/Gossip.Compatibility).</summary>
 public sealed class ReleasedDirectoryTests : IDisposable
 {
     /// <summary>The offset of the version in the file <c>identity</c>: after the frame's header and the field's key.</summary>
@@ -52,6 +52,18 @@ public sealed class ReleasedDirectoryTests : IDisposable
         Assert.Equal(stored.Length + 120, grown.Length);
         await using var again = await StoredSilo.StartAsync(_directory);
         Assert.Equal(grown, await again.DescribeAsync());
+    }
+
+    [Fact]
+    public async Task Large_store_opens_with_the_entries_that_0_3_had_not_evicted()
+    {
+        var text = RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", "silo-787626ae.txt");
+        var stored = StoredSilo.Unpack(text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), _directory);
+        Assert.Equal(2, VersionOf("coordination"));
+
+        await using var silo = await StoredSilo.StartAsync(_directory);
+
+        Assert.Equal(stored.Select(static line => line.TrimEnd()), (await silo.DescribeAsync()).Select(static line => line.TrimEnd()));
     }
 
     private static bool OutlivesLease(string line) => !line.StartsWith("lock ", StringComparison.Ordinal) && !line.StartsWith("entry bound ", StringComparison.Ordinal);
