@@ -108,6 +108,10 @@ internal sealed record WriteStore(
     [Field(19)]
     internal bool HasTimeToLive => Edits.Any(static edit => edit is SetEntry { TimeToLive.Ticks: > 0 });
 
+    /// <summary>Whether the application's entries in the cache's prefix count as its own, and are not evicted. See <see cref="EvictionRule"/>.</summary>
+    [Field(29)]
+    public bool SparesOwnEntries { get; init; }
+
     /// <summary>The first edit whose value only a large store accepts, or null.</summary>
     public SetEntry? FindLargeValue()
     {

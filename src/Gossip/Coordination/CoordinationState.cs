@@ -298,7 +298,9 @@ internal sealed record CoordinationState : IRegisterState
             }
         }
 
-        return ReferenceEquals(store, Store) ? WithResult() : IsLarge ? CommitToLarge(store, version, sum) : CommitToSmall(store, version, sum);
+        return ReferenceEquals(store, Store) ? WithResult()
+            : IsLarge ? CommitToLarge(store, version, sum, write.SparesOwnEntries)
+            : CommitToSmall(store, version, sum);
     }
 
     private (CoordinationState After, CoordinationResult Result) CommitToSmall(StoreEntries store, long version, long sum) =>
@@ -306,15 +308,15 @@ internal sealed record CoordinationState : IRegisterState
             ? WithResult(CoordinationOutcome.Full)
             : (this with { Version = version, Store = store }).WithResult(number: sum);
 
-    private (CoordinationState After, CoordinationResult Result) CommitToLarge(StoreEntries store, long version, long sum)
+    private (CoordinationState After, CoordinationResult Result) CommitToLarge(StoreEntries store, long version, long sum, bool sparesOwn)
     {
-        if (store.Shares.Sizes.FindExcess(Store.Shares.Sizes) is { } excess)
+        if (store.Shares.SizesFor(sparesOwn).FindExcess(Store.Shares.SizesFor(sparesOwn)) is { } excess)
         {
             return (this, new CoordinationResult(CoordinationOutcome.Full, Version) { Share = excess });
         }
 
         var evicted = 0;
-        for (; store.Shares.NextToEvict is { } key; evicted++)
+        for (; store.Shares.NextToEvict(sparesOwn) is { } key; evicted++)
         {
             store = store.Remove(key, version);
         }

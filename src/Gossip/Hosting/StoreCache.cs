@@ -12,12 +12,6 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
     /// <summary>The prefix of the entries whose keys are hashes.</summary>
     private const string HashPrefix = ShareKinds.CachePrefix + "#sha256/";
 
-    /// <summary>
-    /// The size of the header that precedes a cached value. The header holds the sliding expiration, the absolute expiration, and the time from which the
-    /// sliding expiration counts. Each is in ticks, or 0 if it is not set.
-    /// </summary>
-    private const int HeaderSize = 3 * sizeof(long);
-
     /// <summary>The lifetime of an entry for which no expiration is set. The store is small, so entries that never expire would fill it.</summary>
     private static readonly TimeSpan DefaultLifetime = TimeSpan.FromHours(1);
 
@@ -74,16 +68,15 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
     /// <summary>Reads an entry and renews its sliding expiration, if it has one.</summary>
     private async Task<ReadOnlyMemory<byte>?> GetAndRefreshAsync(string key, CancellationToken token)
     {
-        if (await store.GetAsync(GetStoreKey(key), token).ConfigureAwait(false) is not { Value.Size: >= HeaderSize } entry)
+        if (await store.GetAsync(GetStoreKey(key), token).ConfigureAwait(false) is not { Value.Size: >= CacheHeader.Size } entry)
         {
             return null;
         }
 
-        var (header, value) = (entry.Value.Encoded[..HeaderSize], entry.Value.Encoded[HeaderSize..]);
-        var sliding = TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(header.Span));
-        var absoluteExpiration = BinaryPrimitives.ReadInt64LittleEndian(header.Span[sizeof(long)..]);
+        var (header, value) = (CacheHeader.Read(entry.Value.Encoded.Span), entry.Value.Encoded[CacheHeader.Size..]);
+        var (sliding, absoluteExpiration) = (TimeSpan.FromTicks(header.Sliding), header.Absolute);
         var now = time.GetUtcNow().Ticks;
-        var age = now - BinaryPrimitives.ReadInt64LittleEndian(header.Span[(2 * sizeof(long))..]);
+        var age = now - header.Renewed;
         if ((absoluteExpiration > 0 && now >= absoluteExpiration) || (sliding > TimeSpan.Zero && age >= sliding.Ticks))
         {
             return null; // the store may still hold an expired entry, because its clock stops while it has no majority
@@ -103,17 +96,15 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         var storeKey = GetStoreKey(key);
         if (ifVersion is null)
         {
-            await store.MakeRoomForCacheAsync(CoordinationLimits.Overhead + storeKey.Length + HeaderSize + value.Length, token).ConfigureAwait(false);
+            await store.MakeRoomForCacheAsync(CoordinationLimits.Overhead + storeKey.Length + CacheHeader.Size + value.Length, token).ConfigureAwait(false);
         }
 
         var (now, grace, lifetime) = (time.GetUtcNow().Ticks, GetGrace(sliding), GossipStore.MaxTimeToLive.Ticks);
         lifetime = sliding > TimeSpan.Zero ? Math.Min(lifetime - grace, sliding.Ticks) + grace : lifetime;
         lifetime = absoluteExpiration > 0 ? Math.Clamp(absoluteExpiration - now, 1, lifetime) : lifetime;
-        var entry = new byte[HeaderSize + value.Length];
-        BinaryPrimitives.WriteInt64LittleEndian(entry, sliding.Ticks);
-        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(sizeof(long)), absoluteExpiration);
-        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(2 * sizeof(long)), now + grace);
-        value.CopyTo(entry.AsMemory(HeaderSize));
+        var entry = new byte[CacheHeader.Size + value.Length];
+        new CacheHeader(sliding.Ticks, absoluteExpiration, now + grace).Write(entry);
+        value.CopyTo(entry.AsMemory(CacheHeader.Size));
         await store.SetAsync(storeKey, entry, new SetOptions { IfVersion = ifVersion, TimeToLive = TimeSpan.FromTicks(lifetime) }, token).ConfigureAwait(false);
     }
 }

@@ -60,6 +60,35 @@ public sealed class ShareTests : CoordinationStateBench
         Assert.Equal(CoordinationOutcome.Done, Put($"{greedy}0", MiB).Outcome); // an overwrite needs no room
     }
 
+    /// <summary>Voters of version 0.3 compute the same, and its logs hold such writes.</summary>
+    [Fact]
+    public void Unmarked_write_evicts_the_oldest_entries_whoever_wrote_them()
+    {
+        Apply(new EnlargeStore());
+        var cached = new byte[MiB - 100];
+        new CacheHeader(TimeSpan.TicksPerHour, 0, DateTime.UnixEpoch.Ticks).Write(cached);
+        for (var i = 0; i < 9; i++)
+        {
+            Write([], new SetEntry($"cache/{i}", PayloadKind.Bytes, i % 2 == 0 ? cached : new byte[cached.Length], TimeSpan.FromHours(1)));
+            Assert.Equal(Enumerable.Range(0, i + 1).TakeLast(4).Select(static kept => $"cache/{kept}"), State.List("").Select(static entry => entry.Key));
+        }
+
+        Assert.Equal(State.Shares.Cache, State.Shares.Application);
+    }
+
+    [Fact]
+    public void Write_is_marked_only_if_it_could_evict_an_own_entry_and_the_voters_know_the_mark()
+    {
+        var write = OperationFormat.Encode(new WriteStore([], [Entry("cache/new", MiB, TimeSpan.FromHours(1))]));
+        Apply(new EnlargeStore());
+        Put("cache/0", MiB, TimeSpan.FromHours(1));
+        Assert.Equal(write, EvictionRule.Mark(write, State).ToArray());
+
+        Assert.All("123", key => Put($"cache/{key}", MiB, TimeSpan.FromHours(1)));
+        Assert.Equal(write, EvictionRule.Mark(write, State, static () => false).ToArray());
+        Assert.Equal(5 * MiB, ((CoordinationState)State.Apply(EvictionRule.Mark(write, State).Span, out _)).Shares.Application);
+    }
+
     [Fact]
     public void Full_locks_leave_the_entries_their_room()
     {

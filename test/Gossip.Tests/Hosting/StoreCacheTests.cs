@@ -130,6 +130,32 @@ public sealed class StoreCacheTests
         Assert.Equal("no expiry", await store.GetAsync<string>("cache/own", Token));
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(false, 120)] // more than the cache holds
+    [InlineData(true, 10)]
+    public async Task Full_cache_spares_the_applications_entries_with_its_prefix(bool isHeldSmall, int count)
+    {
+        _cluster.IsHeldSmall = isHeldSmall;
+        var store = new MemoryUser(_cluster).Store;
+        var cache = new StoreCache(store, new TestClock());
+        for (var i = 0; i < count; i++)
+        {
+            await store.SetAsync($"cache/own/{i}", new byte[50_000], new() { TimeToLive = TimeSpan.FromHours(1) }, Token);
+        }
+
+        for (var i = 0; i < 100; i++)
+        {
+            await cache.SetAsync($"{i}", new byte[50_000], new(), Token);
+        }
+
+        await store.SetAsync("other", "any write can evict", Token);
+        Assert.Equal(count, _cluster.State.List("cache/own/").Count());
+        Assert.InRange(_cluster.State.Shares.Application, count * 50_000, count * 51_000);
+        Assert.Null(await cache.GetAsync("0", Token));
+        Assert.NotNull(await cache.GetAsync("80", Token));
+    }
+
     [Fact]
     public async Task Value_that_a_small_store_refuses_evicts_nothing()
     {

@@ -14,7 +14,8 @@ namespace Gossip.Coordination;
 /// all confirmed renewals. It restarts all other timers. That is safe too, because a majority accepted each confirmed renewal before promising the new ballot.
 /// </remarks>
 /// <param name="getFloor">Gets the <see cref="CoordinationChange.Floor"/>, above which a successor's fencing tokens begin.</param>
-internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
+/// <param name="mayMarkWrites">See <see cref="EvictionRule.IsKnownToVoters"/>. Default: always.</param>
+internal sealed class LeaseTimers(Func<long> getFloor, Func<bool>? mayMarkWrites = null) : IRegisterMaintenance
 {
     /// <summary>The interval at which the coordinator checks the time.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromMilliseconds(200);
@@ -144,6 +145,8 @@ internal sealed class LeaseTimers(Func<long> getFloor) : IRegisterMaintenance
 
         _isClockUpdateRequested |= hasTimeToLive;
     }
+
+    public ReadOnlyMemory<byte> Amend(ReadOnlyMemory<byte> change, IRegisterState state) => EvictionRule.Mark(change, (CoordinationState)state, mayMarkWrites);
 
     public ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state)
     {

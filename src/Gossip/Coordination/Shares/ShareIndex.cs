@@ -8,31 +8,34 @@ namespace Gossip.Coordination;
 /// The entries of the cache, by version. Reads renew a sliding entry by writing it, so the first is about the least recently used. By expiry time, entries
 /// with a long life would make those with a short one evict each other.
 /// </param>
-internal readonly record struct ShareIndex(ShareSizes Sizes, ImmutableSortedSet<EntryIndexKey> Cached)
+/// <param name="Own">The application's entries that version 0.3 takes for the cache's, by version; see <see cref="EvictionRule"/>.</param>
+/// <param name="OwnBytes">Their size.</param>
+internal readonly record struct ShareIndex(ShareSizes Sizes, ImmutableSortedSet<EntryIndexKey> Cached, ImmutableSortedSet<EntryIndexKey> Own, int OwnBytes)
 {
-    public static ShareIndex Empty { get; } = new(default, []);
+    public static ShareIndex Empty { get; } = new(default, [], [], 0);
 
-    /// <summary>The key of the entry to evict, or null if the cache is within its size.</summary>
-    public string? NextToEvict => Sizes.Cache > ShareSizes.CacheBytes ? Cached.Min.Key : null;
+    /// <summary>Gets the sizes by which a write is judged.</summary>
+    public ShareSizes SizesFor(bool sparesOwn) => sparesOwn ? Sizes : Sizes.Add(ShareKind.Application, -OwnBytes).Add(ShareKind.Cache, OwnBytes);
+
+    /// <summary>Gets the key of the entry to evict, or null if the cache is within its size.</summary>
+    public string? NextToEvict(bool sparesOwn) => SizesFor(sparesOwn).Cache <= ShareSizes.CacheBytes ? null
+        : sparesOwn || Own.IsEmpty || (!Cached.IsEmpty && Cached.Min.CompareTo(Own.Min) < 0) ? Cached.Min.Key
+        : Own.Min.Key;
 
     /// <summary>Replaces an entry by another. Either may be null.</summary>
-    public ShareIndex Replace(StoredEntry? before, StoredEntry? after)
+    public ShareIndex Replace(StoredEntry? before, StoredEntry? after) => Count(before, sign: -1).Count(after, sign: 1);
+
+    private ShareIndex Count(StoredEntry? entry, int sign)
     {
-        var (sizes, cached) = this;
-        if (before is not null)
+        if (entry is null)
         {
-            var share = ShareKinds.Of(before);
-            sizes = sizes.Add(share, -StoreEntries.SizeOf(before));
-            cached = share == ShareKind.Cache ? cached.Remove(new EntryIndexKey(before.Version, before.Key)) : cached;
+            return this;
         }
 
-        if (after is not null)
-        {
-            var share = ShareKinds.Of(after);
-            sizes = sizes.Add(share, StoreEntries.SizeOf(after));
-            cached = share == ShareKind.Cache ? cached.Add(new EntryIndexKey(after.Version, after.Key)) : cached;
-        }
-
-        return new ShareIndex(sizes, cached);
+        var (share, bytes, key) = (ShareKinds.Of(entry), sign * StoreEntries.SizeOf(entry), new EntryIndexKey(entry.Version, entry.Key));
+        var counted = this with { Sizes = Sizes.Add(share, bytes) };
+        return share == ShareKind.Cache ? counted with { Cached = sign > 0 ? Cached.Add(key) : Cached.Remove(key) }
+            : ShareKinds.ExpiresInCachePrefix(entry) ? counted with { Own = sign > 0 ? Own.Add(key) : Own.Remove(key), OwnBytes = OwnBytes + bytes }
+            : counted;
     }
 }

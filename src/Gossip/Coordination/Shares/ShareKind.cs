@@ -17,13 +17,16 @@ internal static class ShareKinds
     public const string CachePrefix = "cache/";
 
     /// <summary>Gets the share of an entry. The voters must agree on it, so the prefixes can never change.</summary>
-    /// <remarks>The cache gives each entry a time to live. Any other entry with its prefix is the application's, and must not be evicted.</remarks>
+    /// <remarks>The cache gives each entry a time to live and a header. Any other entry with its prefix is the application's.</remarks>
     public static ShareKind Of(StoredEntry entry) =>
         entry.Key.StartsWith("orleans/reminders/", StringComparison.Ordinal) ? ShareKind.Reminders
         : entry.Key.StartsWith("orleans/leases/", StringComparison.Ordinal) ? ShareKind.Leases
         : entry.Key.StartsWith("orleans/state/", StringComparison.Ordinal) ? ShareKind.GrainState
-        : entry.Expires > TimeSpan.Zero && entry.Key.StartsWith(CachePrefix, StringComparison.Ordinal) ? ShareKind.Cache
+        : ExpiresInCachePrefix(entry) && entry is { Kind: PayloadKind.Bytes, BoundTo: 0, Value.Length: >= CacheHeader.Size }
+            && CacheHeader.Read(entry.Value.Span).IsPlausible ? ShareKind.Cache
         : ShareKind.Application;
+
+    public static bool ExpiresInCachePrefix(StoredEntry entry) => entry.Expires > TimeSpan.Zero && entry.Key.StartsWith(CachePrefix, StringComparison.Ordinal);
 
     /// <summary>Gets the name in errors, the status and metrics.</summary>
     public static string Name(this ShareKind share) => share switch

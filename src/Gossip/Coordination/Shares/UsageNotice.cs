@@ -8,19 +8,21 @@ namespace Gossip.Coordination;
 /// <param name="IsLarge">Whether the store is large.</param>
 /// <param name="Sizes">The sizes of the shares.</param>
 /// <param name="OutdatedClient">A client of the voter that could not use a large store, or an empty string.</param>
+/// <param name="SparesOwnEntries">Whether the voter knows <see cref="WriteStore.SparesOwnEntries"/>.</param>
 [WireMessage]
 internal sealed partial record UsageNotice(
     [Field(1)] long Version,
     [Field(2)] bool IsLarge,
     [Field(3)] ShareSizes Sizes,
-    [Field(4, MaxBytes = CoordinationLimits.MaxNameBytes)] string OutdatedClient = "")
+    [Field(4, MaxBytes = CoordinationLimits.MaxNameBytes)] string OutdatedClient = "",
+    [Field(5)] bool SparesOwnEntries = false)
 {
     public const string FactKey = "coordination.usage";
 
     /// <summary>Sizes are announced as multiples of this number, so that most writes cause no gossip.</summary>
     public const int Step = 16 * 1024;
 
-    public static UsageNotice Of(CoordinationState state) => new(state.Version, state.IsLarge, state.Shares);
+    public static UsageNotice Of(CoordinationState state) => new(state.Version, state.IsLarge, state.Shares, SparesOwnEntries: true);
 
     /// <summary>Reads the notices of the other members that are present.</summary>
     public static IEnumerable<UsageNotice> ReadAll(ClusterView view) => view.Members

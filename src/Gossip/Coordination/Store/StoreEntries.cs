@@ -8,7 +8,7 @@ namespace Gossip.Coordination;
 internal sealed record StoreEntries
 {
     /// <summary>The length of <see cref="long.MinValue"/> as text. No other 64-bit integer is longer.</summary>
-    private const int MaxDigits = 20;
+    public const int MaxDigits = 20;
 
     public static StoreEntries Empty { get; } = new();
 

@@ -1,0 +1,23 @@
+namespace Gossip.Coordination;
+
+/// <summary>Decides which writes the coordinator marks with <see cref="WriteStore.SparesOwnEntries"/>.</summary>
+/// <remarks>
+/// In version 0.3, a write evicts any entry that expires in the cache's prefix. Its voters and logs replay writes, so an unmarked write keeps that meaning.
+/// Version 0.3 cannot open a log with a marked write. So only the coordinator sets the mark, because it knows the state, and whether the mark is needed.
+/// </remarks>
+internal static class EvictionRule
+{
+    /// <summary>The most by which the entries of a write can be larger than its encoding.</summary>
+    private const int MaxGrowth = CoordinationLimits.MaxEdits * (CoordinationLimits.Overhead + StoreEntries.MaxDigits);
+
+    /// <summary>Whether all running voters can replay a marked write. Any other would fetch the whole state for each one, and stall the rounds.</summary>
+    public static bool IsKnownToVoters(ClusterView view) => UsageNotice.ReadAll(view).All(static notice => notice.SparesOwnEntries);
+
+    /// <summary>Marks a write that could otherwise evict an entry of the application. Returns other changes as they are.</summary>
+    public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> change, CoordinationState state, Func<bool>? isKnownToVoters = null) =>
+        state is { IsLarge: true, Store.Shares: { OwnBytes: > 0 } shares }
+        && shares.SizesFor(sparesOwn: false).Cache + change.Length + MaxGrowth > ShareSizes.CacheBytes
+        && OperationFormat.TryRead(change.Span, out var operation) && operation is WriteStore write && isKnownToVoters?.Invoke() != false
+            ? OperationFormat.Encode(write with { SparesOwnEntries = true })
+            : change;
+}
