@@ -36,7 +36,11 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
         var stored = store.Recovered?.CreateCheckpoint();
         var setup = settings.CreateSetup(node, store, TableFormat.Instance, bootstrap, random.NextUInt64());
         var agreement = new AgreementHost(node, Role, setup, store, settings.Metrics);
-        return new NodeTable(agreement, new TableClient(agreement, node, options)) { IsRestored = stored is not null, StoredLineage = stored?.Lineage ?? default };
+        return new NodeTable(agreement, new TableClient(agreement, node, options))
+        {
+            IsRestored = stored is not null,
+            StoredLineage = stored?.Lineage ?? default,
+        };
     }
 
     /// <summary>Writes the rows as one JSON object, with their values in Base64.</summary>

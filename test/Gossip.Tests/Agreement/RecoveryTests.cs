@@ -247,7 +247,8 @@ public sealed class RecoveryTests
         engine.Hears(LonelyEngine.Here(0), LonelyEngine.Gone(1));
         Assert.Equal(TableVoterState.Lost, engine.Engine.DiagnoseVoter(Acceptor(2), engine.Now).State);
         Assert.Contains("recover the table", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
-        engine.Survey(recovers: true);
+        var request = engine.Survey(recovers: true)[0];
+        engine.Engine.OnReply(engine.Now, request.To.Node, new LonelyEngine(0).Testimony() with { Tag = request.Tag });
         engine.Converse(10);
         Assert.Equal(LonelyEngine.Lineage.Incarnation, engine.Engine.Lineage.Parent);
     }

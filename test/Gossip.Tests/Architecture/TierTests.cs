@@ -29,7 +29,7 @@ public sealed partial class TierTests
         }
 
         Assert.Contains(reasons.Keys, static source => source.HasTests);
-        var unmarked = reasons.Where(static pair => pair.Key.HasTests && !Mark().IsMatch(pair.Key.Text)).Select(static pair => $"{pair.Key.Name} uses {pair.Value}").ToList();
+        var unmarked = reasons.Where(static pair => pair.Key.HasUnmarkedClass).Select(static pair => $"{pair.Key.Name} uses {pair.Value}").ToList();
         Assert.True(unmarked.Count == 0, $"Mark these classes with [Real]:\n{string.Join('\n', unmarked)}");
     }
 
@@ -48,18 +48,21 @@ public sealed partial class TierTests
            select new Source(parts.Key.Project, parts.Key.Name, string.Join('\n', parts)),
     ];
 
-    [GeneratedRegex(@"\b(GossipTestCluster|GossipNode\.StartAsync|Process\.Start|new Socket\(|SocketTransport\.Bind|TcpListener|TcpClient|UdpClient|FreePorts"
+    [GeneratedRegex(@"\b(GossipTestCluster|GossipNode\.StartAsync|Process\.Start|new Socket\(|SocketTransport\.Bind|TcpListener|TcpClient|UdpClient|FreePorts|InitializeMembershipTable"
         + @"|WebApplication\.Create|TestClusterBuilder|Awaiting\.Until|new Thread\(|Thread\.Sleep|[hH]ost\.StartAsync|Task\.Delay\((?![^;]*(Infinite|[cC]lock|[tT]ime\b)))")]
     private static partial Regex RealThing();
 
-    [GeneratedRegex(@"^\[(Real|Long)\]", RegexOptions.Multiline)]
-    private static partial Regex Mark();
+    [GeneratedRegex(@"^(?:(?<mark>\[(?:Real|Long)\])\s+|\[.*\]\s+)*public (?:sealed |partial )*class (?<name>\w+(?:Tests|Contract))\b", RegexOptions.Multiline)]
+    private static partial Regex TestClass();
 
     [GeneratedRegex(@"^ *//.*", RegexOptions.Multiline)]
     private static partial Regex Comment();
 
     private sealed record Source(string Project, string Name, string Text)
     {
-        public bool HasTests => Name.EndsWith("Tests", StringComparison.Ordinal);
+        public bool HasTests => TestClass().IsMatch(Text);
+
+        public bool HasUnmarkedClass =>
+            TestClass().Matches(Text).GroupBy(static part => part.Groups["name"].Value).Any(static parts => !parts.Any(static part => part.Groups["mark"].Success));
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Gossip.Coordination;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
@@ -86,6 +87,34 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         await using var next = await ours[0].Locks.AcquireAsync("job", cancellationToken: Token).InTime();
         Assert.True(next.Token > token && held.IsHeld);
         Assert.Equal(["red", "green"], (await ours[1].Store.ListAsync("", Token)).Select(static entry => entry.ReadText()));
+    }
+
+    [Fact]
+    public async Task Voters_evict_as_0_3_does_until_its_last_one_has_stopped()
+    {
+        await using var cluster = new LocalCluster();
+        await using var old = await ReleasedNode.StartAsync(await source.GetAssemblyAsync(ReleasedWithShares), cluster.Name, "");
+        GossipNode[] ours = [await StartAsync(cluster, "", old.Address, []), await StartAsync(cluster, "", old.Address, [])];
+        await ours[0].Store.SetAsync("cache/first", "own", new() { TimeToLive = TimeSpan.FromHours(1) }, Token);
+        await Awaiting.UntilAsync(async () => await ours[0].GetCoordinationStatusAsync(Token) is { Voters.Length: Voters, MissingVoters: 0 });
+        await Awaiting.UntilAsync(() => !ours.Any(static node => EvictionRule.IsKnownToVoters(node.View)));
+        Assert.Equal(4, await FillAsync());
+        Assert.Equal("none", await old.DoAsync("get cache/first"));
+
+        Assert.Equal("stopped", await old.DoAsync("stop"));
+        await Awaiting.UntilAsync(() => ours.All(static node => EvictionRule.IsKnownToVoters(node.View)));
+        Assert.Equal(4, (await ours[0].Store.ListAsync("cache/", Token)).Count);
+        Assert.Equal(6, await FillAsync());
+
+        async Task<int> FillAsync()
+        {
+            for (var i = 0; i < 6; i++)
+            {
+                await ours[0].Store.SetAsync($"cache/{i}", new byte[1_000_000], new() { TimeToLive = TimeSpan.FromHours(1) }, Token);
+            }
+
+            return (await ours[1].Store.ListAsync("cache/", Token)).Count;
+        }
     }
 
     [Fact]

@@ -11,6 +11,7 @@ public sealed class CutLinkTests
     private const int NodeCount = 5;
 
     [Theory]
+    [Long(IsPatient = true)]
     [InlineData(2, 0.2)]
     [InlineData(2, 5)]
     [InlineData(10, 0.05)]
@@ -24,6 +25,7 @@ public sealed class CutLinkTests
     });
 
     [Theory]
+    [Long(IsPatient = true)]
     [InlineData(2)]
     [InlineData(10)]
     public void Crashed_holder_frees_its_lock_on_time(int leaseSeconds) => Assert.All(Links(), link =>

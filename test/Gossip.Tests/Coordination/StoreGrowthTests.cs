@@ -39,6 +39,21 @@ public sealed class StoreGrowthTests
     }
 
     [Fact]
+    public async Task Own_entries_in_the_prefix_of_the_cache_outgrow_it_on_all_voters()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        var expiring = new SetOptions { TimeToLive = TimeSpan.FromHours(1) };
+        await cluster.RunAsync(Task.WhenAll(Enumerable.Range(0, 6).Select(i => cluster["a"].Store.SetAsync($"cache/{i}", new byte[MiB], expiring, Token))), Token);
+
+        foreach (var name in cluster.Nodes.Keys)
+        {
+            await UsageAsync(cluster, name, static usage => usage.Shares.Any(static share => share is { Name: "application", Size: > 6 * MiB }));
+            await WriteAsync(cluster, name, "other", Small);
+            Assert.Equal(6, (await cluster.RunAsync(cluster[name].Store.ListAsync("cache/", Token), Token)).Count);
+        }
+    }
+
+    [Fact]
     public async Task Client_commits_the_largest_transaction_to_three_voters()
     {
         await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");

@@ -36,7 +36,7 @@ public sealed class FrameDecoderTests
         }
 
         Assert.True(decoder.IsEmpty);
-        Assert.Equal(packets, read);
+        Assert.Equal(packets, read, static (expected, actual) => expected.AsSpan().SequenceEqual(actual));
     }
 
     [Fact]

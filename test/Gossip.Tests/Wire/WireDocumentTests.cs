@@ -1,9 +1,11 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Operations;
 using Gossip.Registers;
 using Gossip.Security;
+using Gossip.Tests.Engine.Membership;
 using Gossip.Topics;
 using Gossip.Wire;
 using Xunit;
@@ -73,6 +75,9 @@ public class WireDocumentTests
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", DirectoryStore.Encode([random.Record()])),
+            ("StoreIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
+            (Root, Convert.FromHexString(TableCallsTests.GoldenBody)),
+            ("TableRivalry", new TableRivalry(TableCallsTests.Side, TableCallsTests.Side).Encode()),
             ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),
             ("BackupHeader", WireEncoding.Encode(new BackupHeader(1, 2, 3, "a"), BackupHeader.Write)),
             ("BackupBlock", WireEncoding.Encode(new BackupBlock([new("a", PayloadKind.Text, new byte[1], new(1), new byte[1])], new byte[1]), BackupBlock.Write)),
@@ -85,7 +90,8 @@ public class WireDocumentTests
                 AnswerFields.Write(ref writer, MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1)).ToArray()),
             ("CoordinationChange", OperationFormat.Encode(new EnlargeStore { Floor = 2 })),
             ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),
-            ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), "a").Encode()),
+            ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), "a", SparesOwnEntries: true).Encode()),
+            ("CoordinationChange", OperationFormat.Encode(new WriteStore([], []) { SparesOwnEntries = true })),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
             ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time, Profile = GossipProfile.Lan }).Encode()),

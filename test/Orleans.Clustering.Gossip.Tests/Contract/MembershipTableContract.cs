@@ -6,6 +6,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>
 /// Tests the contract of Orleans for membership tables, with the test names and numbers of Orleans' own suites. The handles are on different nodes.
 /// </summary>
+[Real]
 public partial class MembershipTableContract
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

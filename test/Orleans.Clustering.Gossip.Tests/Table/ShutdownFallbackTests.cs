@@ -5,6 +5,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests the stop of a silo that sees no other silo and whose table has lost its majority.</summary>
+[Real]
 public sealed class ShutdownFallbackTests
 {
     private static readonly string ClusterId = $"farewell-{Guid.NewGuid()}";

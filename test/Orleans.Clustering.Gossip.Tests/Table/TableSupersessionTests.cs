@@ -7,6 +7,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests a silo that has lost its table and then meets a cluster with another one.</summary>
+[Real]
 public sealed class TableSupersessionTests
 {
     private static readonly string ClusterId = $"superseded-{Guid.NewGuid()}";

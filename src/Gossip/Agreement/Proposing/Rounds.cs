@@ -64,7 +64,7 @@ internal sealed class Rounds(
             return;
         }
 
-        var evaluation = new Evaluation(before);
+        var evaluation = new Evaluation(before, maintenance);
         if (!maintenanceChange.IsEmpty)
         {
             evaluation.ApplyMaintenance(maintenanceChange);

@@ -31,7 +31,7 @@ internal sealed partial record StoreIdentity(
     public const int LargeVersion = 2;
 
     /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStore"/>
-    [Field(10)]
+    [Field(40)]
     public bool ReplacesDamaged { get; init; }
 
     public byte[] Encode() => WireEncoding.Encode(this, Write);

@@ -26,7 +26,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     public CoordinationHost(INodeContext node, AgreementSetup setup, IAcceptorStore store, TableOptions options, RegisterMetrics metrics)
     {
         (_time, _operationTimeout) = (node.TimeProvider, options.OperationTimeout);
-        _leaseTimers = new LeaseTimers(GetFloor);
+        _leaseTimers = new LeaseTimers(GetFloor, () => EvictionRule.IsKnownToVoters(node.View));
         Agreement = new AgreementHost(node, NodeCoordination.Role, setup with { Maintenance = _leaseTimers, Answerer = _answerer }, store, metrics, this);
         (Reads, _watched) = (new NodeReads(node, Agreement, _operationTimeout), new WatchedNames(Agreement));
         Locks = new NodeLocks(node, Agreement, options, Encode, _versions);

@@ -88,6 +88,8 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
     /// <summary>Whether this node has opened the register, has a store of it from before a restart, or knows its voters from gossip.</summary>
     public bool IsKnown => Host is not null || _directory.Exists || FindAnnouncedOrigin() is not null;
 
+    private bool IsStopping => _node.State is GossipNodeState.Stopping or GossipNodeState.Stopped || _node.Stopped.IsCancellationRequested;
+
     /// <summary>Opens the register if the node took part in it before a restart, or is going to.</summary>
     public void Start()
     {
@@ -327,7 +329,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
                 await OpenAsync(createIfMissing: false, lastKnown: null, _node.Stopped).ConfigureAwait(false);
                 (_isOpening, _openError) = (false, null);
             }
-            catch (Exception e) when (!_node.Stopped.IsCancellationRequested)
+            catch (Exception e) when (!IsStopping)
             {
                 if (e.Message != _openError?.Message)
                 {
@@ -364,7 +366,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
                     host.Agreement.Router.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
                 }
             }
-            catch (GossipException e) when (!_node.Stopped.IsCancellationRequested)
+            catch (GossipException e) when (!IsStopping)
             {
                 AgreementLog.CoordinationNotOpened(_node.Logger, e);
             }

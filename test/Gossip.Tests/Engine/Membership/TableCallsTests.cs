@@ -1,0 +1,78 @@
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Wire;
+using Xunit;
+
+namespace Gossip.Tests.Engine.Membership;
+
+public sealed class TableCallsTests
+{
+    /// <summary>A call and a mark with all their fields.</summary>
+    internal const string GoldenBody = "92011b" + "0a17" + "0a06c00002012cf7" + "1001" + "1803" + "2004" + "290500000000000000" + "1001"
+        + "8a010f" + "090500000000000000" + "1006" + "1807" + "2001";
+
+    internal static TableSide Side { get; } = new(NodeEndpoint.FromIpv4(0xC000_0201, 11511), HasMajority: true, Members: 3, FirstGeneration: 4, Table: 5);
+
+    [Fact]
+    public void Recorded_call_is_read() => Assert.Equal(
+        new OutsidePacket(new TableMark(5, 6, 7, IsBorrowed: true), new TableCall(Side, IsAnswer: true), IsJoin: false),
+        OutsidePacket.Read(Convert.FromHexString(GoldenBody)));
+
+    [Theory]
+    [InlineData(2, 1, 1, false)] // the same table
+    [InlineData(1, 0, 0, false)] // its predecessor
+    [InlineData(3, 2, 2, false)] // its successor
+    [InlineData(4, 1, 1, false)] // another successor of its predecessor
+    [InlineData(5, 3, 3, false)] // too far to tell
+    [InlineData(9, 0, 0, true)]
+    [InlineData(8, 9, 1, true)]
+    [InlineData(7, 8, 2, true)]
+    public void Tables_are_foreign_only_if_their_histories_provably_differ(ulong table, ulong parent, int ordinal, bool isForeign)
+    {
+        var (own, other) = (new TableMark(2, Parent: 1, Ordinal: 1), new TableMark(table, parent, ordinal));
+
+        Assert.Equal((isForeign, isForeign), (own.IsForeignTo(other), other.IsForeignTo(own)));
+    }
+
+    [Fact]
+    public void Calls_do_not_back_off_and_end_when_the_seed_is_back()
+    {
+        var member = EngineHarness.Started('a');
+        SetTable(member, Side.Address);
+        member.Advance(TimeSpan.FromMinutes(10));
+        member.Take();
+
+        member.Advance(member.Options.Timing.CallInterval * 10);
+        Assert.InRange(member.Take().Count, 10, 24);
+
+        SetTable(member);
+        member.Advance(TimeSpan.FromMinutes(1));
+        Assert.Empty(member.Take());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Mutated_calls_add_no_member(bool hasTable)
+    {
+        var (node, random) = (EngineHarness.Started('a'), new SeededRandom(1));
+        if (hasTable)
+        {
+            SetTable(node);
+        }
+
+        for (var round = 0; round < 5000; round++)
+        {
+            var body = Convert.FromHexString(GoldenBody);
+            body[random.Next(body.Length)] = (byte)random.Next(256);
+            node.Receive('b', (ref WireWriter writer) => writer.Raw(body));
+            node.Advance(TimeSpan.FromMilliseconds(20));
+        }
+
+        Assert.Equal(1, node.Engine.Table.Count);
+        Assert.Contains(node.Events, happened => happened.Kind == (hasTable ? EngineEventKind.OtherTable : EngineEventKind.Called));
+    }
+
+    private static void SetTable(EngineHarness node, params NodeEndpoint[] founders) =>
+        node.Do((engine, now) => engine.SetTable(now, new OwnTable(new TableMark(1, Parent: 2, Ordinal: 7), HasMajority: true, founders)));
+}
