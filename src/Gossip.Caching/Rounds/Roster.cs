@@ -100,7 +100,7 @@ internal sealed class Roster(EntryTable table, int copies)
             peer.Acknowledged = sent.Version;
             if (sent.Epoch == _own.Epoch)
             {
-                (peer.MissedFrom, peer.IsStranger, peer.Witnesses, peer.HasLostWitness) = (null, false, [], false);
+                (peer.MissedFrom, peer.IsStranger, peer.Witnesses, peer.HasLostWitness) = (null, false, peer.HasLostWitness ? [] : peer.Witnesses, false);
             }
         }
     }
@@ -132,8 +132,9 @@ internal sealed class Roster(EntryTable table, int copies)
 
     private static string Name(ClusterMember member) => $"{member.Id}.{member.Instance.Generation}";
 
-    private ulong[]? MissedBy(Peer peer) => peer.MissedFrom is not { } position ? []
-        : peer.HasLostWitness || (peer.IsStranger && _isJournalPartial) ? null
+    private ulong[]? MissedBy(Peer peer) => peer.HasLostWitness ? null
+        : peer.MissedFrom is not { } position ? []
+        : peer.IsStranger && _isJournalPartial ? null
         : table.WrittenSince(position);
 
     private Peer PeerOf(NodeInstance instance) => _peers.TryGetValue(instance, out var peer) ? peer : _peers[instance] = new Peer();
@@ -170,6 +171,10 @@ internal sealed class Roster(EntryTable table, int copies)
         {
             Round = Round with { IsSettled = !Round.IsSettled };
             _history.RemoveAll(past => Round.IsSettled && !past.HasSameOwners(Round));
+            foreach (var peer in _peers.Values.Where(peer => Round.IsSettled && peer.IsMember))
+            {
+                peer.Witnesses = []; // it has heard from all of them
+            }
         }
     }
 

@@ -34,6 +34,9 @@ internal sealed record AgreementContext(
     /// <summary>Whether the voters include a store that this node had before its current one.</summary>
     public bool HasLostVoterStore => !IsVoter && Configuration?.HasVoterOn(Setup.Acceptor.Node) == true;
 
+    /// <inheritdoc cref="AgreementNotice.IsDamaged"/>
+    public bool IsDamaged => Setup.ReplacesDamagedStore && HasLostVoterStore;
+
     /// <summary>Whether this node should keep a copy of the register, because another node is its only voter.</summary>
     public bool IsStandby => Setup.OffersVote && Client.Register.Epoch > 0 && Configuration is { Acceptors: [var voter] } && voter.Node != Setup.Self.Id;
 

@@ -72,6 +72,10 @@ internal sealed partial record AgreementNotice
     /// <summary>The current epoch, if its voters still include a store that this node has lost, and 0 otherwise. That store will never vote again.</summary>
     public long LostStoreEpoch { get; init; }
 
+    /// <summary>Whether the voters include a store of this node that is damaged. See <see cref="AgreementSetup.ReplacesDamagedStore"/>.</summary>
+    [Field(40)]
+    public bool IsDamaged { get; init; }
+
     /// <summary>The number of times that the store has been opened. If there are two copies of a store, the one with the lower count is outdated.</summary>
     public long OpenCount { get; init; }
 

@@ -50,7 +50,7 @@ internal sealed record AgreementSetup
 
     /// <summary>
     /// Whether the store has taken the place of a damaged one. The damaged files may hold the only copy of some writes, so only an operator gives them up. The
-    /// node therefore creates no first register, and the loss of its earlier store does not count towards an automatic succession.
+    /// node therefore creates no first register, and there is no automatic succession while the damaged store is a voter.
     /// </summary>
     public bool ReplacesDamagedStore { get; init; }
 

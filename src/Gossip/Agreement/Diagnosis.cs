@@ -23,6 +23,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     public static (TableVoterState State, string Trouble) DiagnosePeer(AcceptorId voter, AgreementPeer? peer, bool isNew) => peer switch
     {
         null => (TableVoterState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
+        { IsPresent: true, Notice.IsDamaged: true } => (TableVoterState.Lost, $"the store of {peer} was damaged; see its log"),
         { Notice: { } notice } when notice.Store != voter.Store => (TableVoterState.Lost, $"{peer} restarted with a different store"),
         { Presence: PeerPresence.Left } => (peer.Notice is { IsDurable: false } ? TableVoterState.Lost : TableVoterState.Missing, $"{peer} has left"),
         { Presence: PeerPresence.Dead } => (TableVoterState.Missing, $"{peer} is dead or cut off"),

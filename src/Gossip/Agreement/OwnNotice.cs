@@ -17,16 +17,17 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
             var bootstrapList = succession.ActiveBootstrap.OwnIndex >= 0 ? succession.ActiveBootstrap.List!.Id : Guid.Empty;
             var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !succession.Loss.IsFinal);
             var hasFailed = !offersVote && !context.Selection.HasWithdrawn;
-            var lostStoreEpoch = context.HasLostVoterStore && !context.Setup.ReplacesDamagedStore ? context.Configuration!.Epoch : 0;
+            var lostStoreEpoch = context.HasLostVoterStore && !context.IsDamaged ? context.Configuration!.Epoch : 0;
             var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
                 && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
-                && reported.HasFailed == hasFailed && reported.StoreObservations == storeObserver.Observations;
+                && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.StoreObservations == storeObserver.Observations;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
                 Store = context.Setup.Acceptor.Store,
                 IsDurable = context.Setup.IsDurable,
                 OffersVote = offersVote,
                 HasFailed = hasFailed,
+                IsDamaged = context.IsDamaged,
                 IsObserver = !context.Setup.OffersVote,
                 Zone = context.Setup.Zone,
                 BootstrapList = bootstrapList,

@@ -97,7 +97,7 @@ internal sealed class PacketHandler(
         {
             Refused++;
             HandleJoinOnly(header, source, body, hasOtherTable: true);
-            calls.OnForeign(packet.Call, source);
+            calls.OnForeign(mark, packet.Call, source);
             return false;
         }
 
@@ -208,7 +208,7 @@ internal sealed class PacketHandler(
                 broadcasts.OnCopy(body);
                 break;
             case MessageKind.TableMark when TableMark.TryRead(body, out var mark):
-                context.Guard.Borrow(mark);
+                context.Guard.Borrow(mark, header.Sender);
                 break;
             default:
                 break; // a malformed or unexpected message, or a kind from a later version

@@ -88,7 +88,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
                 data["lockStoreVotersServing"] = lockStore.Voters.Length - lockStore.MissingVoters;
             }
 
-            if ((table.IsPreparing ? table : table.Coordination) is { IsPreparing: true } preparing)
+            if (Array.Find([table, table.Coordination], static status => status is { IsPreparing: true } and not { IsWaitingForNodes: true, HasQuorum: false })
+                is { } preparing)
             {
                 return context.Failed($"This node cannot vote yet. {preparing.Diagnosis}", data: data);
             }

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Registers;

@@ -33,9 +33,14 @@ internal static class TableStatusReport
     {
         var peers = engine.Peers;
         return peers.Values.All(static peer => peer.IsPresent) && (engine.Configuration is { } configuration
-            ? configuration.Acceptors.All(voter =>
-                engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving || (voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node)))
+            ? configuration.Acceptors.Any(IsUnknown) && configuration.Acceptors.All(
+                voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving || IsUnknown(voter) || AwaitsCopy(voter))
             : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
+
+        bool IsUnknown(AcceptorId voter) => voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node);
+
+        // A platform that starts nodes one by one must go on to those that can repair a damaged voter.
+        bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.Store != voter.Store : engine.AwaitsCopy;
     }
 
     private static TableVoter Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)

@@ -22,7 +22,6 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private readonly AgreementHost _table;
     private readonly TimeProvider _time;
     private readonly TimeSpan _lookupInterval;
-    private readonly Dictionary<NodeEndpoint, Guid> _bootstrapLists = [];
     private volatile OwnTable? _own;
     private volatile bool _areSeedsAway;
     private Task _lookups = Task.CompletedTask;
@@ -58,10 +57,15 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
             return;
         }
 
-        // A node that restarts finds the cluster by itself while one of the seeds runs.
         _input = (view, engine.Lineage, engine.Configuration, seeds);
-        _areSeedsAway = _runtime.Seeds.IsConfigured && !seeds.Any(seed => _runtime.Seeds.IsAlive(view, seed));
-        NodeEndpoint[] founders = [.. FindLoneFounders(engine, view, seeds).Union(_areSeedsAway ? seeds : []).Take(MaxFounders)];
+        var running = engine.Peers.Values.Where(peer => view.Find(peer.Id)?.State == MemberState.Alive).Select(static peer => peer.Notice).Append(engine.Notice)
+            .Where(static notice => notice?.BootstrapIndex >= 0).Select(static notice => notice!.BootstrapList).ToHashSet();
+        var away = seeds.Where(seed => !_runtime.Seeds.IsAlive(view, seed)).ToList();
+
+        // A bootstrap node that restarts finds the cluster by itself while a seed and another bootstrap node run.
+        _areSeedsAway = _runtime.Seeds.IsConfigured && away.Count == seeds.Count;
+        NodeEndpoint[] founders =
+            [.. FindLoneFounders(engine, view, running).Union(FindRival(view)).Union(_areSeedsAway || running.Count == 0 ? away : []).Take(MaxFounders)];
         var own = new OwnTable(engine.Lineage.ToMark(), engine.IsQuorate, _own is { } last && last.Founders.SequenceEqual(founders) ? last.Founders : founders);
         if (own != _own)
         {
@@ -73,28 +77,16 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     }
 
     /// <summary>Finds the absent bootstrap nodes whose list has no running node. Their seeds can differ from this node's, and they may have none.</summary>
-    private IEnumerable<NodeEndpoint> FindLoneFounders(AgreementEngine engine, ClusterView view, IReadOnlyList<NodeEndpoint> seeds)
-    {
-        if (_table.Setup.Bootstrap.Kind == BootstrapKind.Developer)
-        {
-            return []; // such nodes find each other at the default ports
-        }
+    /// <remarks>Nodes without options need no call, because they find each other at the default ports.</remarks>
+    private IEnumerable<NodeEndpoint> FindLoneFounders(AgreementEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
+        from peer in engine.Peers.Values
+        where _table.Setup.Bootstrap.Kind != BootstrapKind.Developer && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
+            && !runningLists.Contains(notice.BootstrapList) && !_runtime.Seeds.IsAlive(view, peer.Address)
+        select peer.Address;
 
-        var known = engine.Peers.Values.Select(static peer => peer.Address).Concat(seeds).ToHashSet();
-        foreach (var forgotten in _bootstrapLists.Keys.Where(address => !known.Contains(address)))
-        {
-            _bootstrapLists.Remove(forgotten);
-        }
-
-        HashSet<Guid> running = [engine.Notice.BootstrapList];
-        foreach (var peer in engine.Peers.Values.Where(static peer => peer.Notice is { BootstrapIndex: >= 0, Expect: 0 }))
-        {
-            _bootstrapLists[peer.Address] = peer.Notice!.BootstrapList;
-            running.Add(view.Find(peer.Id)?.State == MemberState.Alive ? peer.Notice.BootstrapList : Guid.Empty);
-        }
-
-        return _bootstrapLists.Where(node => !running.Contains(node.Value) && !_runtime.Seeds.IsAlive(view, node.Key)).Select(static node => node.Key);
-    }
+    /// <summary>Finds a node of another table that only other members have met. Otherwise the two sides would lose each other when one node stops.</summary>
+    private static NodeEndpoint[] FindRival(ClusterView view) =>
+        !view.Local.SystemFacts.ContainsKey(TableRivalry.FactKey) && Rivalries.FindOutside(view) is { } rivalry ? [rivalry.Other.Address] : [];
 
     /// <summary>The call fails only if the node has stopped.</summary>
     private async Task PublishQuietlyAsync() => await PublishAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

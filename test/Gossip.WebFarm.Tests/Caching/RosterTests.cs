@@ -64,6 +64,19 @@ public sealed class RosterTests
         Assert.Empty(Keys("b"));
     }
 
+    [Fact]
+    public void Node_that_returns_before_the_writers_death_is_known_drops_all()
+    {
+        JoinUnheard("a");
+        Meet("an");
+        Write("a", "old");
+        See("abn");
+        Tell('n', 'b');
+        Meet("bn");
+
+        Assert.Empty(Keys("b"));
+    }
+
     private static ClusterMember Member(char name, bool isLocal = false) => new(new NodeId(name)) { IsLocal = isLocal };
 
     private IEnumerable<string> Keys(string names) => names.SelectMany(name => _nodes[name].Table.Keys());

@@ -7,8 +7,8 @@ namespace Gossip.Agreement;
 /// acknowledged votes (Alagappan et al. 2018, "Protocol-Aware Recovery for Consensus-Based Storage").
 /// </summary>
 /// <remarks>
-/// The mark is written after each flush of the log, and is not flushed itself, because that would double the time of a vote. So after a power failure it can
-/// be behind the log or unreadable, but it is never ahead.
+/// The mark is written after each flush of the log, but flushed only at the end, because that would double the time of a vote. So after a power
+/// failure it can be behind the log or unreadable, but it is never ahead.
 /// </remarks>
 internal sealed class FlushMark(StoreDirectory directory) : IDisposable
 {
@@ -19,7 +19,8 @@ internal sealed class FlushMark(StoreDirectory directory) : IDisposable
 
     /// <summary>Reads the sequence number that follows the last flushed frame. Returns null if the directory has no mark of its present store.</summary>
     public static long? Read(StoreDirectory directory) =>
-        LogFrame.TryRead(directory.Read(FileName), out var sequence, out var store) && store.SequenceEqual(NameOf(directory)) ? sequence : null;
+        LogFrame.TryRead(directory.Read(FileName), out var sequence, out var store)
+        && (store.SequenceEqual(NameOf(directory)) || directory.Identity.ReplacesDamaged) ? sequence : null;
 
     public void Write(long sequence)
     {
@@ -27,7 +28,19 @@ internal sealed class FlushMark(StoreDirectory directory) : IDisposable
         RandomAccess.Write(_file ??= directory.OpenOrCreate(FileName), _frame, 0);
     }
 
-    public void Dispose() => _file?.Dispose();
+    public void Dispose()
+    {
+        using var file = _file;
+        _file = null;
+        try
+        {
+            _ = file is not null && DiskFlush.FlushFile(file);
+        }
+        catch (IOException)
+        {
+            // The mark may be behind.
+        }
+    }
 
     private static byte[] NameOf(StoreDirectory directory) => directory.Identity.Store.ToByteArray(bigEndian: true);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Primitives;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Agreement;
@@ -124,25 +125,28 @@ internal sealed class StoreDirectory : IDisposable
 
     public TableStoreException Damaged(string file, string problem, bool isOnlyLastWrite = false) => Damaged(_path, file, problem, isOnlyLastWrite);
 
-    /// <summary>Moves the files of a damaged store into a new folder, and returns its path. The directory gets the identity of a new store.</summary>
-    /// <remarks>The identity changes first, so that whatever a crash leaves cannot vote as the damaged store.</remarks>
+    /// <summary>Copies the files of a damaged store into a new folder, and returns its path. The directory gets the identity of a new store.</summary>
+    /// <remarks>The files stay until the next checkpoint replaces them, so a start after a crash in between finds the same damage.</remarks>
     public string SetAside(Guid newId)
     {
         var folder = Path.Combine(_path, $"damaged-{Identity.Store:N}");
         Create(folder);
-        Replace(folder, IdentityName, Read(IdentityName), BeforeStep);
-        WriteIdentity(Identity with { Version = StoreIdentity.SmallVersion, Store = newId, ReplacesDamaged = true });
-        foreach (var pattern in (string[])[CheckpointName + "*", LogPrefix + "*", FlushMark.FileName])
+        string[] patterns = [IdentityName, CheckpointName + "*", LogPrefix + "*", FlushMark.FileName];
+        foreach (var file in patterns.SelectMany(pattern => Directory.GetFiles(_path, pattern)))
         {
-            foreach (var file in Directory.GetFiles(_path, pattern))
-            {
-                File.Move(file, Path.Combine(folder, Path.GetFileName(file)), overwrite: true);
-            }
+            var copy = Path.Combine(folder, Path.GetFileName(file));
+            File.Copy(file, copy, overwrite: true);
+            using var handle = File.OpenHandle(copy, FileMode.Open, FileAccess.Write);
+            Flush(handle);
         }
 
         DiskFlush.FlushDirectory(folder);
+        WriteIdentity(Identity with { Store = newId, ReplacesDamaged = true });
         return folder;
     }
+
+    /// <summary>Gets a number above those of all logs and numbered checkpoints.</summary>
+    public long GetUnusedNumber() => ListNumbered().Select(static file => file.Number).DefaultIfEmpty().Max() + 1;
 
     /// <summary>Lets the store that was set aside count as lost. See <see cref="AgreementSetup.ReplacesDamagedStore"/>.</summary>
     public void GiveUpDamaged() => WriteIdentity(Identity with { ReplacesDamaged = false });
@@ -239,28 +243,35 @@ internal sealed class StoreDirectory : IDisposable
     /// <param name="isUnused">Chooses the files, by whether one is a log, and by its number.</param>
     public void DeleteFiles(Func<bool, long, bool> isUnused)
     {
-        foreach (var prefix in (string[])[LogPrefix, CheckpointPrefix])
+        foreach (var file in ListNumbered().Where(file => isUnused(file.IsLog, file.Number)))
         {
-            foreach (var file in Directory.GetFiles(_path, prefix + "*"))
+            try
             {
-                if (long.TryParse(Path.GetFileName(file)[prefix.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-                    && isUnused(prefix == LogPrefix, number))
-                {
-                    try
-                    {
-                        BeforeStep?.Invoke(DiskStep.Delete);
-                        File.Delete(file);
-                    }
-                    catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-                    {
-                        // Another process, such as a virus scanner on Windows, has the file open. The next checkpoint tries again.
-                    }
-                }
+                BeforeStep?.Invoke(DiskStep.Delete);
+                File.Delete(file.Path);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // Another process, such as a virus scanner on Windows, has the file open. The next checkpoint tries again.
             }
         }
     }
 
     public void Dispose() => _lock.Dispose();
+
+    private IEnumerable<(string Path, bool IsLog, long Number)> ListNumbered()
+    {
+        foreach (var prefix in (string[])[LogPrefix, CheckpointPrefix])
+        {
+            foreach (var file in Directory.GetFiles(_path, prefix + "*"))
+            {
+                if (long.TryParse(Path.GetFileName(file)[prefix.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+                {
+                    yield return (file, prefix == LogPrefix, number);
+                }
+            }
+        }
+    }
 
     /// <summary>Creates a directory and its missing parents, so that they survive a power failure.</summary>
     private static void Create(string path)

@@ -21,7 +21,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
 
     /// <param name="policy">What to do with a damaged store.</param>
     /// <param name="newId">The identity of a store that replaces it.</param>
-    /// <returns>The contents. After <see cref="Damage"/>, the files are empty, and the caller must write the acceptor's state.</returns>
+    /// <returns>The contents. After <see cref="Damage"/>, the caller must write the acceptor's state as a checkpoint.</returns>
     public StoreContents Run(DamagePolicy policy, Guid newId)
     {
         var acceptor = new Acceptor(new AcceptorId(directory.Identity.Node, directory.Identity.Store));
@@ -34,7 +34,9 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
             && (policy == DamagePolicy.Replace || (policy != DamagePolicy.Refuse && acceptor.KnowsRegister)))
         {
             Damage = damage with { Folder = directory.SetAside(newId), IsOnlyLastWrite = damage.IsOnlyLastWrite && acceptor.KnowsRegister };
-            return Create() with { Acceptor = Acceptor.Restore(acceptor.Self with { Store = newId }, [StoreDamage.Salvage(acceptor)]) };
+            var log = new StoredFile(directory.GetUnusedNumber(), FlushMark.Read(directory) ?? 0, 0);
+            directory.WriteLog(log.Number, []);
+            return new StoreContents(Acceptor.Restore(acceptor.Self with { Store = newId }, [StoreDamage.Salvage(acceptor)]), null, 0, log, log.Sequence);
         }
     }
 
@@ -135,9 +137,10 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
     private LogEnd ReplayCurrent(Acceptor acceptor, FileStream file, long sequence)
     {
         var (end, flushed, name) = (Replay(acceptor, file, file.Length, sequence), FlushMark.Read(directory), Path.GetFileName(file.Name));
-        if (flushed > end.Sequence || (end.ExceedsOneFrame && flushed != end.Sequence))
+        if (flushed > end.Sequence || end.ExceedsOneFrame)
         {
-            throw directory.Damaged(name, $"has lost acknowledged writes after byte {end.Bytes}", isOnlyLastWrite: flushed == end.Sequence + 1);
+            var isOnlyLastWrite = flushed == end.Sequence + 1 && !end.ExceedsOneFrame;
+            throw directory.Damaged(name, $"has lost acknowledged writes after byte {end.Bytes}", isOnlyLastWrite);
         }
 
         Cut = end.CutBytes > 0 ? $"{end.CutBytes} bytes after byte {end.Bytes} of {file.Name}" : null;

@@ -23,14 +23,12 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
 
     /// <summary>Assesses the loss from what this node knows.</summary>
     public static QuorumLoss Assess(
-        Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool replacesDamagedStore = false)
+        Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isDamaged = false)
     {
         ImmutableArray<AcceptorId> lost =
-        [
-            .. configuration.Acceptors.Where(voter =>
-                !(replacesDamagedStore && voter.Node == self.Node) && IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch))),
-        ];
-        var isProven = lost.Length >= configuration.Majority;
+            [.. configuration.Acceptors.Where(voter => IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
+        var isProven = lost.Length >= configuration.Majority
+            && !isDamaged && !peers.Values.Any(static peer => peer is { IsPresent: true, Notice.IsDamaged: true });
         var isSuspected = isProven || configuration.Acceptors.Count(voter => IsLost(voter, peer => peer.MayHaveLost(voter))) >= configuration.Majority;
         var holders = isProven ? peers.Values.Where(MayHaveCopy).ToList() : [];
         return new QuorumLoss(lost, isProven, isSuspected, [.. holders.Where(static peer => !peer.IsPresent)])

@@ -16,6 +16,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     private NodeId _source;
     private long _deadline = long.MaxValue;
     private long _retryAt;
+    private bool _skipsObservers;
 
     /// <summary>The incarnation of the register.</summary>
     public Guid Incarnation => incarnation;
@@ -73,7 +74,9 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
             Ask(peer.Id, peer.Notice!.Store, wantsValue: false, requests);
         }
 
-        Awaited = silent.FirstOrDefault();
+        // A node that never votes has at most what it has read, so it holds the search up only while no other member has a copy.
+        _skipsObservers |= IsStalled(now) && Copies[0].Position != Position.None;
+        Awaited = silent.Find(peer => !(_skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id)));
         return fetch && Awaited is null ? Fetch(now, isDue, peers, requests) : null;
     }
 

@@ -43,7 +43,7 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
         // only while no majority is present.
         var hasVotedForSuccessor = context.VotesForSuccessor && context.Acceptor.PreviousValue is { } before
             && before.Lineage.Incarnation == context.Lineage.Incarnation && before.Configuration.Epoch == configuration.Epoch && !context.IsQuorate;
-        var loss = QuorumLoss.Assess(configuration, context.Lineage.Incarnation, context.Setup.Acceptor, context.Peers, context.Setup.ReplacesDamagedStore);
+        var loss = QuorumLoss.Assess(configuration, context.Lineage.Incarnation, context.Setup.Acceptor, context.Peers, context.IsDamaged);
         if (Loss.Update(now, context.Lineage.Incarnation, loss, hasVotedForSuccessor))
         {
             context.Report(AgreementEventKind.Lost, $"{context.Lineage}, {configuration}, lost stores {string.Join(", ", loss.Lost)}");

@@ -273,6 +273,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         return status with
         {
             IsPreparing = true,
+            IsWaitingForNodes = _openError is TableUnavailableException,
             Diagnosis = _openError is { } error ? $"This node cannot open the {Role.Name}. {error.Message}" : $"This node is still opening the {Role.Name}.",
         };
     }

@@ -71,6 +71,35 @@ public sealed class DiskCrashTests
         Assert.Equal(StoredVoter.Describe(voter.Acknowledged), await voter.OpenAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Crash_while_a_damaged_store_is_replaced_keeps_its_intact_part_under_a_new_identity(bool isLarge)
+    {
+        await using var voter = new StoredVoter { Policy = DamagePolicy.Replace };
+        await voter.OpenAsync();
+        await voter.InstallAsync(StoredVoter.Large(3) with { IsLarge = isLarge });
+        await voter.WriteAsync();
+        var (intact, id) = (await voter.OpenAsync(), voter.Store.Id);
+        var (log, earlier) = voter.Read().Single(static file => file.Key.StartsWith("log-", StringComparison.Ordinal));
+        await voter.WriteAsync();
+        await voter.WriteAsync();
+        await voter.CloseAsync();
+        voter.Restore(new(voter.Read()) { [log] = earlier });
+        List<Dictionary<string, byte[]>> crashes = [];
+        voter.BeforeStep = _ => crashes.Add(voter.Read());
+        await voter.OpenAsync();
+        voter.BeforeStep = null;
+
+        Assert.InRange(crashes.Count, 10, 100);
+        foreach (var files in crashes)
+        {
+            await voter.CloseAsync();
+            voter.Restore(files);
+            Assert.Equal((intact, true, false), (await voter.OpenAsync(), voter.Store.ReplacesDamaged, voter.Store.Id == id));
+        }
+    }
+
     private static async Task LiveAsync(StoredVoter voter)
     {
         await voter.OpenAsync();

@@ -26,6 +26,8 @@ internal sealed class StoredVoter : IAsyncDisposable
 
     public Action<DiskStep>? BeforeStep { get; set; }
 
+    public DamagePolicy Policy { get; init; }
+
     public DirectoryStore Store => _store!;
 
     public Acceptor Acceptor { get; private set; } = new(Self);
@@ -88,7 +90,7 @@ internal sealed class StoredVoter : IAsyncDisposable
         await CloseAsync();
         await RetryAsync(() =>
         {
-            _store = DirectoryStore.Open(Path, Self.Node, Self.Store, Values, minLogBytes, frameBytes: frameBytes, beforeStep: step => BeforeStep?.Invoke(step));
+            _store = DirectoryStore.Open(Path, Self.Node, Self.Store, Values, minLogBytes, openToken: Policy == default ? null : Guid.NewGuid(), frameBytes: frameBytes, beforeStep: step => BeforeStep?.Invoke(step), policy: Policy);
             return default;
         });
         Store.RunInBackground = usesWorkers ? Store.RunInBackground : action => (_background, Checkpoints) = (action, Checkpoints + 1);

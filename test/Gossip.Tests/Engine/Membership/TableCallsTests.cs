@@ -43,7 +43,7 @@ public sealed class TableCallsTests
         member.Take();
 
         member.Advance(member.Options.Timing.CallInterval * 10);
-        Assert.InRange(member.Take().Count, 10, 24);
+        Assert.InRange(member.Take().Count, 10, 32);
 
         SetTable(member);
         member.Advance(TimeSpan.FromMinutes(1));
@@ -64,6 +64,7 @@ public sealed class TableCallsTests
         for (var round = 0; round < 5000; round++)
         {
             var body = Convert.FromHexString(GoldenBody);
+            body[^1] = 0; // the mark is the sender's own
             body[random.Next(body.Length)] = (byte)random.Next(256);
             node.Receive('b', (ref WireWriter writer) => writer.Raw(body));
             node.Advance(TimeSpan.FromMilliseconds(20));

@@ -116,6 +116,30 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task No_succession_starts_by_itself_beside_the_only_copy_if_that_is_damaged()
+    {
+        await KillAsync("a", "b", "c");
+        Array.ForEach(["a", "b"], name => Directory.Delete(PathOf(name), recursive: true));
+        Change(PathOf("c", Store, "log-0"), static (bytes, end) => bytes[end / 2] ^= 1);
+
+        await StartAsync("c", "a", "b");
+        await _cluster.PassAsync(40);
+
+        await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "was damaged");
+    }
+
+    [Fact]
+    public async Task Damaged_voter_that_starts_first_lets_the_platform_start_the_next()
+    {
+        await KillAsync("a", "b", "c");
+        Change(PathOf("a", Store, "log-0"), static (bytes, end) => bytes[end - 1] ^= 1);
+
+        await _cluster.AddAsync("a", static options => Array.ForEach([2, 1], options.Seeds.RemoveAt), Token); // a Service lists only the started pods
+
+        await _cluster.UntilHealthAsync("a", HealthStatus.Degraded, "waiting for nodes");
+    }
+
+    [Fact]
     public async Task Voter_is_neither_ready_nor_serving_until_its_store_is_open()
     {
         await _cluster.StopAsync("a");

@@ -93,8 +93,13 @@ public sealed class OneTableTests
 
         Assert.Equal(["a", "b"], cluster["a"].View.Present.Select(static member => member.Name).Order());
         Assert.Equal(["c", "x"], other.View.Members.Select(static member => member.Name).Order());
-        await cluster.UntilHealthAsync("x", HealthStatus.Unhealthy, "Stop this node's side");
-        await cluster.UntilHealthAsync("b", HealthStatus.Degraded, "Stop the other side");
+        if (hasTable)
+        {
+            await cluster.KillAsync("c"); // the sides have met only there
+            await cluster.PassAsync(25);
+            await cluster.UntilHealthAsync("x", HealthStatus.Unhealthy, "Stop this node's side");
+            await cluster.UntilHealthAsync("b", HealthStatus.Degraded, "Stop the other side");
+        }
 
         static void SetSeed(GossipOptions options, string seed, bool hasTable = true)
         {

@@ -14,7 +14,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
     private const int MaxCallers = 8;
 
     /// <summary>One call in this many uses a connection too, because datagrams to the address may be blocked.</summary>
-    private const int CallsPerConnection = 8;
+    private const int CallsPerConnection = 2;
 
     /// <summary>The number of unanswered calls after which the other table counts as gone.</summary>
     private const int MaxUnanswered = 10;
@@ -90,8 +90,13 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
     }
 
     /// <summary>Handles a packet from a node of another table.</summary>
-    public void OnForeign(TableCall? call, in PacketSource source)
+    public void OnForeign(TableMark mark, TableCall? call, in PacketSource source)
     {
+        if (Guard.Own is null || mark.IsBorrowed)
+        {
+            return; // a borrowed mark does not prove that its table still exists
+        }
+
         if (call is not null && (_rivalry is null || call.Side.Address == _rivalry.Other.Address || _unanswered > 1))
         {
             _nextRivalCall = _rivalry is null ? Now : _nextRivalCall;
@@ -120,7 +125,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
 
     private void CheckRival()
     {
-        _rivalry = _unanswered++ < MaxUnanswered && Guard.Mark is not null ? _rivalry : null;
+        _rivalry = _unanswered++ < MaxUnanswered ? _rivalry : null;
         if (_rivalry is not null)
         {
             Call(_rivalry.Other.Address, usesConnection: true);
@@ -186,7 +191,6 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
             first = member.IsPresent && member.Instance.Generation < first.Instance.Generation ? member : first;
         }
 
-        return new TableSide(
-            context.Self.Endpoint, Guard.Own?.HasMajority != false, context.Table.PresentCount, first.Instance.Generation, Guard.Mark!.Value.Table);
+        return new TableSide(context.Self.Endpoint, Guard.Own!.HasMajority, context.Table.PresentCount, first.Instance.Generation, Guard.Own.Mark.Table);
     }
 }

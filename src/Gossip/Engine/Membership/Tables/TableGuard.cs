@@ -9,17 +9,17 @@ namespace Gossip.Engine;
 /// </summary>
 internal sealed class TableGuard(EngineContext context)
 {
-    /// <summary>For how many probe intervals a node without a table repeats a member's mark. It must not outlast the members that have the table.</summary>
-    private const int BorrowedIntervals = 20;
 
     private TableMark? _borrowed;
-    private long _borrowedUntil;
+    private NodeInstance _lender;
     private long _mergesUntil = long.MinValue;
 
     /// <summary>Null while the node knows no table.</summary>
     public OwnTable? Own { get; set; }
 
-    public TableMark? Mark => Own?.Mark ?? (context.Now.Ticks < _borrowedUntil ? _borrowed : null);
+    /// <summary>The node's own mark, or else that of a member, for as long as that member is present.</summary>
+    public TableMark? Mark => Own?.Mark
+        ?? (_borrowed is not null && context.Table.TryFind(_lender.Id, out var lender) && lender.IsPresent && lender.Instance == _lender ? _borrowed : null);
 
     /// <summary>
     /// Whether a join through a seed may cross to another table. A node without a majority must do so, to learn that the cluster has gone on without it.
@@ -32,11 +32,11 @@ internal sealed class TableGuard(EngineContext context)
     public bool IsForeign(TableMark mark) => Mark?.IsForeignTo(mark) == true;
 
     /// <summary>Handles the mark of a packet that this node has accepted.</summary>
-    public void Borrow(TableMark mark)
+    public void Borrow(TableMark mark, NodeInstance sender)
     {
-        if (Own is null && !mark.IsBorrowed && !context.Options.IsClient)
+        if (Own is null && !mark.IsBorrowed && !context.Options.IsClient && context.Table.TryFind(sender.Id, out var member) && member.IsPresent)
         {
-            (_borrowed, _borrowedUntil) = (mark with { IsBorrowed = true }, context.Now.Ticks + (context.Timing.ProbeInterval.Ticks * BorrowedIntervals));
+            (_borrowed, _lender) = (mark with { IsBorrowed = true }, sender);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -21,7 +22,10 @@ internal sealed partial record TableRivalry([Field(1)] TableSide Own, [Field(2)]
         var (own, other) = ($"this node's side ({Describe(Own)})", $"the other side ({Describe(Other)})");
         return $"Two groups of nodes have the same cluster name, and each has a {register} of its own. The two never merge. "
             + $"Stop {(MustStop ? own : other)}, and keep {(MustStop ? other : own)}. "
-            + "What only the stopped side has is lost, so export its store first. Then start its nodes with empty data directories. "
+            + ((MustStop ? Own : Other).HasMajority
+                ? "What only the stopped side has is lost, so export its store first. "
+                : "The side to stop has no majority, but may have all the earlier data: run it apart from the other side, recover it, and export its store. ")
+            + $"Then move its data directories away, and start its nodes again. {DataLoss.OfDirectory}. "
             + "If the groups are meant to be separate, give them different cluster names instead.";
     }
 

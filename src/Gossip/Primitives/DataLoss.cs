@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Primitives;
 
 /// <summary>The text that follows every advice to remove, empty or replace a data directory.</summary>
 internal static class DataLoss
