@@ -62,6 +62,19 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             ? (tables, NodeTable.Role)
             : (Rivalries.FindInside(view, NodeCoordination.Role), NodeCoordination.Role);
 
+    private static void AddVoters(Dictionary<string, object> data, TableStatus table)
+    {
+        data["tableEpoch"] = table.Epoch;
+        data["tableVoters"] = data["tableAcceptors"] = table.Voters.Length; // monitors may read the released names
+        data["tableVotersServing"] = data["tableAcceptorsServing"] = table.Voters.Length - table.MissingVoters;
+        data["tableSeat"] = table.IsVoter;
+        if (table.Coordination is { } lockStore)
+        {
+            data["lockStoreVoters"] = lockStore.Voters.Length;
+            data["lockStoreVotersServing"] = lockStore.Voters.Length - lockStore.MissingVoters;
+        }
+    }
+
     private async Task<HealthCheckResult> CheckAsync(HealthCheckContext context, NodeRuntime runtime, TableStatus? table, CancellationToken cancellationToken)
     {
         var score = await node.GetHealthScoreAsync(cancellationToken).ConfigureAwait(false);
@@ -78,16 +91,7 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
         };
         if (table is not null)
         {
-            data["tableEpoch"] = table.Epoch;
-            data["tableVoters"] = data["tableAcceptors"] = table.Voters.Length; // monitors may read the released names
-            data["tableVotersServing"] = data["tableAcceptorsServing"] = table.Voters.Length - table.MissingVoters;
-            data["tableSeat"] = table.IsVoter;
-            if (table.Coordination is { } lockStore)
-            {
-                data["lockStoreVoters"] = lockStore.Voters.Length;
-                data["lockStoreVotersServing"] = lockStore.Voters.Length - lockStore.MissingVoters;
-            }
-
+            AddVoters(data, table);
             if (Array.Find([table, table.Coordination], static status => status is { IsPreparing: true } and not { IsWaitingForNodes: true, HasQuorum: false })
                 is { } preparing)
             {

@@ -153,7 +153,7 @@ internal sealed class StoreWriter : IAsyncDisposable
             var checkpoint = batch.FindLast(write => write.Record is not null).Checkpoint!;
             await RetryAsync(async () =>
             {
-                await (Superseded?.SaveBeforeAsync(checkpoint) ?? ValueTask.CompletedTask).ConfigureAwait(false);
+                await (Superseded?.SaveBeforeAsync(checkpoint) ?? Task.CompletedTask).ConfigureAwait(false);
                 await _store.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
             }).ConfigureAwait(false);
         }

@@ -15,7 +15,7 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dir
 
     /// <summary>Must complete before the store writes a state.</summary>
     /// <exception cref="TableStoreException">The file cannot be written.</exception>
-    public async ValueTask SaveBeforeAsync(CheckpointRecord next)
+    public async Task SaveBeforeAsync(CheckpointRecord next)
     {
         if (_copy is { } copy && !next.Lineage.IsNone && next.Lineage.Incarnation != copy.Lineage.Incarnation)
         {
