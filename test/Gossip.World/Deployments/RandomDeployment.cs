@@ -5,9 +5,10 @@ internal sealed class RandomDeployment(NodeWorld world, Deployment cluster)
 {
     private const int MostEvents = 4;
 
-    private Instance Any => world.Pick(cluster.Wanted is { Count: > 0 } wanted ? wanted : cluster.Instances);
+    /// <summary>Often the first instance, because it is a seed.</summary>
+    private Instance Any => cluster.Wanted is { Count: > 0 } wanted && world.Random.Next(5) >= 2 ? world.Pick(wanted) : cluster[0];
 
-    private double AnyTime => world.Between(0, world.Pick(0.5, 3, 3, 15, 15, 80));
+    private double AnyTime => world.Between(0, world.Pick(0.5, 3, 15, 15, 30, 80));
 
     public static async Task PlayAsync(NodeWorld world)
     {
