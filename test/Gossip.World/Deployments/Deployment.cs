@@ -18,7 +18,7 @@ internal sealed class Deployment
         (World, Layout, _addServices, Faults) = (world, layout, addServices, new Faults(world));
         _key = Convert.ToBase64String([.. world.Random.NextGuid().ToByteArray(), .. world.Random.NextGuid().ToByteArray()]);
         Registers = new RegisterLedger(world, Faults);
-        (Store, Messages) = (new StoreUsers(world, Registers), new MessageUsers(world, Faults));
+        (Store, Messages) = (new StoreUsers(world, Registers), new MessageUsers(world, Faults, Registers));
     }
 
     public NodeWorld World { get; }

@@ -4,7 +4,7 @@ namespace Gossip.World;
 /// Users that send and publish. A reliable message is handled once or reported, and one cut link delays it by at most 3 s. A client misses no publication
 /// while members only start and stop.
 /// </summary>
-internal sealed class MessageUsers(NodeWorld world, Faults faults)
+internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedger registers)
 {
     private const int Type = 200;
     private const int StepsBetweenPublications = 50;
@@ -86,7 +86,8 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults)
         foreach (var (client, since) in _subscribedAt)
         {
             // The publisher has run since before the subscription, so the client has always had a member to turn to.
-            if (since < sentAt && publisher.RunningSince < since && publisher.IsRunning && client.IsRunning && faults.CountSince(since, FaultKinds.All) == 0)
+            var isOneCluster = !registers.MayBeSplit;
+            if (isOneCluster && since < sentAt && publisher.RunningSince < since && publisher.IsRunning && client.IsRunning && faults.CountSince(since, FaultKinds.All) == 0)
             {
                 world.Counts.Count(_begun.Contains((number, client))
                     ? Happening.Published
