@@ -63,12 +63,13 @@ public sealed class OperatorRequestTests
         var (client, dead) = (await AddClientAsync(cluster, "tool"), cluster.IdOf("b"));
         await cluster.KillAsync("b");
         await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
+        var forgetting = client.ForgetAsync(dead, Token); // first, because a client that reaches no member empties its view
         if (isAlone)
         {
             cluster.Cut("tool");
         }
 
-        Assert.True(await cluster.RunAsync(client.ForgetAsync(dead, Token), Token));
+        Assert.True(await cluster.RunAsync(forgetting, Token));
 
         await cluster.UntilAsync(() => client.View.Find(dead) is null, cancellationToken: Token);
         Assert.NotNull(cluster["a"].View.Find(dead));

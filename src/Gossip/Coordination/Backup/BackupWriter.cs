@@ -12,6 +12,9 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
     private int _blockBytes;
     private long _frames;
 
+    /// <summary>Whether to write on the calling thread. A file's asynchronous writes need the thread pool.</summary>
+    public bool Blocks { get; init; }
+
     /// <summary>Writes the whole backup. Without its last frame, which only a complete list of pages gets, no reader accepts it.</summary>
     public async Task<StoreBackup> WriteAsync(IAsyncEnumerable<StorePage> pages, string prefix, DateTimeOffset now)
     {
@@ -70,6 +73,12 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
     private ValueTask WriteBytesAsync(byte[] bytes)
     {
         _hash.AppendData(bytes);
-        return destination.WriteAsync(bytes, cancellationToken);
+        if (!Blocks)
+        {
+            return destination.WriteAsync(bytes, cancellationToken);
+        }
+
+        destination.Write(bytes);
+        return ValueTask.CompletedTask;
     }
 }

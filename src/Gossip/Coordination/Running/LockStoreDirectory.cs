@@ -18,7 +18,7 @@ internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings set
     /// <summary>Writes the entries of a state as a backup.</summary>
     public static Task ExportAsync(CoordinationState state, string path, DateTimeOffset now) => BackupFiles.ReplaceAsync(path, async file =>
     {
-        using var writer = new BackupWriter(file, CancellationToken.None);
+        using var writer = new BackupWriter(file, CancellationToken.None) { Blocks = true }; // votes wait for it
         StorePage[] pages = [new(state.Version, state.Clock, [.. state.List("")])];
         return await writer.WriteAsync(pages.ToAsyncEnumerable(), prefix: "", now).ConfigureAwait(false);
     });
