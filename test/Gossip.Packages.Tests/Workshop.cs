@@ -8,7 +8,7 @@ namespace Gossip.Packages.Tests;
 public sealed class Workshop : IDisposable
 {
     /// <summary>Only keeps a test from hanging: a first restore downloads hundreds of packages, and builds give way to other tests.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(25);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(50);
 
     private readonly string _root = Directory.CreateTempSubdirectory("gossip-packages-").FullName;
     private readonly Lazy<Task> _packing;
