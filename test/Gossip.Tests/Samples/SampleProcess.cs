@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Xunit;
 
 namespace Gossip.Tests.Samples;
@@ -9,7 +10,8 @@ internal static class SampleProcess
 
     public static TestProcess Start(string sample, params string[] arguments)
     {
-        var process = TestProcess.Start("dotnet", ["exec", PathOf(sample), .. arguments]);
+        // A host reads appsettings.json from its working directory, and the folder of the tests has that of another sample.
+        var process = TestProcess.Start(new ProcessStartInfo("dotnet", ["exec", PathOf(sample), .. arguments]) { WorkingDirectory = Path.GetDirectoryName(PathOf(sample)) });
         process.CheckOutput = output => Assert.False(ErrorMarks.Any(mark => output.Contains(mark, StringComparison.Ordinal)), $"{sample} has logged an error:\n{output}");
         return process;
     }
