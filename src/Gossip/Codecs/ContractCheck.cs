@@ -18,6 +18,13 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
     private const BindingFlags AnyField = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     private readonly HashSet<Type> _seen = [];
+    private bool _omitsOrleansMember;
+
+    /// <summary>Whether Orleans' serializer keeps more of the checked type: members with <c>[Id]</c>, or the types of values declared as objects.</summary>
+    public bool OrleansCarriesMore => _omitsOrleansMember || (_seen.Contains(typeof(object)) && _seen.Any(OrleansMembers.IsOrleansType));
+
+    /// <summary>Describes a member with <c>[Id]</c> that would be lost. That forbids only writing, because earlier versions have stored such types.</summary>
+    public string? Loss { get; private set; }
 
     /// <summary>Checks a type and the types of its members.</summary>
     /// <param name="type">The type.</param>
@@ -48,6 +55,11 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
         catch (Exception e) when (e is PayloadException or NotSupportedException or InvalidOperationException)
         {
             throw CreateUnsupportedException(type, member, e.Message, e);
+        }
+
+        if (info.Kind != JsonTypeInfoKind.None && !type.IsAbstract && !OrleansMembers.AreCarried(info))
+        {
+            (_omitsOrleansMember, Loss) = (true, Loss ?? OrleansMembers.FindLoss(info));
         }
 
         switch (info.Kind)

@@ -24,6 +24,7 @@ internal static class LostField
     private const byte CallVirtual = 0x6F;
     private const byte NewObject = 0x73;
     private const byte LoadField = 0x7B;
+    private const byte LoadFieldAddress = 0x7C;
     private const byte StoreField = 0x7D;
 
     /// <summary>Gets the field that a property without a setter returns, if the receiver cannot set that field. Otherwise null.</summary>
@@ -44,6 +45,29 @@ internal static class LostField
 
     /// <summary>Whether a getter returns a field rather than a computed value.</summary>
     public static bool ReturnsField(MethodInfo getter) => GetReturnedFieldToken(getter).Length > 0;
+
+    /// <summary>Whether a getter uses a field of its own object.</summary>
+    public static bool Reads(MethodInfo getter, FieldInfo field)
+    {
+        const byte FieldTable = 0x04, MemberTable = 0x0A; // the last byte of a token
+        for (var code = GetIL(getter); !code.IsEmpty; code = code[1..])
+        {
+            try
+            {
+                if (code is [LoadThis, LoadField or LoadFieldAddress, _, _, _, FieldTable or MemberTable, ..]
+                    && ResolveFieldToken(getter, code[2..6])?.HasSameMetadataDefinitionAs(field) == true)
+                {
+                    return true;
+                }
+            }
+            catch (ArgumentException)
+            {
+                // The bytes belong to a constant, and only look like these instructions.
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>
     /// Gets the metadata token of the field that a getter returns, either directly or through AsReadOnly, ToArray or ToList. Empty for other getters.

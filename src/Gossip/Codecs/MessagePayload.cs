@@ -21,14 +21,14 @@ public readonly struct MessagePayload
     private static ArrayBufferWriter<byte>? _scratch;
 
     // These four fields share eight bytes, because payloads are copied on all hot paths.
-    private readonly PayloadKind _kind;
-    private readonly ushort _replyType;
+    private readonly int _replyType;
+    private readonly ushort _kind;
     private readonly byte _compressorId;
     private readonly bool _hasReplyHeaders;
 
     internal MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compressorId = 0)
     {
-        _kind = kind;
+        _kind = (ushort)Math.Min((uint)kind, ushort.MaxValue); // an unknown codec must not wrap around to a known one
         Encoded = encoded;
         _compressorId = (byte)compressorId;
     }
@@ -36,7 +36,7 @@ public readonly struct MessagePayload
     private MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compressorId, int replyType, IReadOnlyDictionary<string, string>? replyHeaders)
         : this(kind, encoded, compressorId)
     {
-        _replyType = (ushort)replyType;
+        _replyType = replyType;
         if (replyHeaders is { Count: > 0 })
         {
             (Encoded, _hasReplyHeaders) = (BytesWithHeaders.Attach(encoded, replyHeaders), true);
@@ -47,7 +47,7 @@ public readonly struct MessagePayload
     public static MessagePayload Empty => default;
 
     /// <summary>The encoding of the content.</summary>
-    public PayloadKind Kind => _kind == default ? PayloadKind.Bytes : _kind;
+    public PayloadKind Kind => _kind == default ? PayloadKind.Bytes : (PayloadKind)_kind;
 
     /// <summary>The encoded content.</summary>
     public ReadOnlyMemory<byte> Encoded { get; }
@@ -135,7 +135,8 @@ public readonly struct MessagePayload
 
     /// <summary>Creates a payload from text, a number, bytes or an object of your own, as a node with the default codec encodes it.</summary>
     /// <exception cref="PayloadException">The value cannot be encoded, or could not be read back. With trimming, pass a codec and a contract.</exception>
-    public static MessagePayload From<T>(T value) => FromUnregistered(value, MessagePackCodec.Default);
+    public static MessagePayload From<T>(T value) =>
+        FromEncoded(value) ?? From(value, MessagePackCodec.Default, PayloadContracts.ForUnregistered<T>(MessagePackCodec.Default));
 
     /// <summary>Creates a payload by encoding an object with a codec.</summary>
     /// <typeparam name="T">The type of the object.</typeparam>
@@ -269,11 +270,9 @@ public readonly struct MessagePayload
         return new(codec.Kind, buffer.WrittenMemory);
     }
 
-    /// <summary>Encodes a value whose type is not registered. Text and bytes stay what they are, even if they are declared as <see cref="object"/>.</summary>
-    internal static MessagePayload FromUnregistered<T>(T value, IMessageCodec codec) =>
-        value is MessagePayload encoded ? encoded
-        : TryFromBuiltInType(value, out var payload) || value is string or byte[] or JsonElement ? payload
-        : From(value, codec, PayloadContracts.ForUnregistered<T>(codec));
+    /// <summary>Gets the payload of a value that needs no codec, or null. Text and bytes stay what they are, even if declared as objects.</summary>
+    internal static MessagePayload? FromEncoded<T>(T value) =>
+        value is MessagePayload encoded ? encoded : TryFromBuiltInType(value, out var payload) || value is string or byte[] or JsonElement ? payload : null;
 
     /// <summary>Returns a borrowed buffer, so that this thread can reuse it for its next payload. Large buffers are not kept.</summary>
     internal static void Return(ArrayBufferWriter<byte>? buffer)
@@ -291,7 +290,7 @@ public readonly struct MessagePayload
     internal MessagePayload WithBytes(int compressorId, ReadOnlyMemory<byte> bytes) => new(Kind, bytes, compressorId, _replyType, ReplyHeadersOrNull);
 
     /// <summary>Sets the type and the headers of a reply. The caller has checked both, and the headers never change.</summary>
-    internal MessagePayload AsReply(int? type, IReadOnlyDictionary<string, string>? headers) => new(_kind, Encoded, _compressorId, type ?? 0, headers);
+    internal MessagePayload AsReply(int? type, IReadOnlyDictionary<string, string>? headers) => new(Kind, Encoded, _compressorId, type ?? 0, headers);
 
     /// <summary>Whether a type is sent as it is, so that it needs no registration.</summary>
     internal static bool IsBuiltInType<T>() => BuiltInKind<T>() is not null;

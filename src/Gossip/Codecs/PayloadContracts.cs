@@ -105,6 +105,19 @@ internal static class PayloadContracts
             }
         }
 
+        if (OrleansMembers.IsOrleansType(info.Type))
+        {
+            // The check of a message's type does not see values that are declared as objects.
+            var loss = new Lazy<string?>(() => OrleansMembers.FindLoss(info));
+            info.OnSerializing += _ =>
+            {
+                if (loss.Value is { } reason)
+                {
+                    throw new PayloadException(reason);
+                }
+            };
+        }
+
         if (!info.Type.IsSealed && info.PolymorphismOptions is null)
         {
             var declared = info.Type;

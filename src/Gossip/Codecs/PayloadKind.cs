@@ -20,4 +20,7 @@ public enum PayloadKind
 
     /// <summary>Protocol Buffers, with the package Orleans.Gossip.Protobuf.</summary>
     Protobuf = 5,
+
+    /// <summary>Orleans' serializer. Silos and Orleans clients use it for objects that the default codec cannot carry whole, and only they read it.</summary>
+    Orleans = 6,
 }

@@ -13,12 +13,12 @@ public static class GossipHandlerServiceCollectionExtensions
     /// Registers a service as the handler of a message type, through <see cref="IGossipMessaging.Handle{T}"/>. Each message is handled in its own service
     /// scope. The service is scoped, unless it is already registered with another lifetime.
     /// </summary>
-    /// <typeparam name="TMessage">The message type. It must be registered with <see cref="GossipOptions.MessageTypes"/> before the node is created.</typeparam>
+    /// <typeparam name="TMessage">The message type. It is known by its name, unless <see cref="GossipOptions.MessageTypes"/> has it.</typeparam>
     /// <typeparam name="THandler">The service.</typeparam>
     /// <param name="services">The service collection.</param>
     /// <param name="options">The handler's concurrency and ordering. By default, it handles many messages concurrently, in no particular order.</param>
     /// <returns>The service collection.</returns>
-    /// <remarks>If the message type is not registered or already has a handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
+    /// <remarks>If the type cannot be serialized or already has a handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
     public static IServiceCollection AddGossipHandler<
         TMessage,
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
@@ -34,15 +34,13 @@ public static class GossipHandlerServiceCollectionExtensions
     /// Registers a service as the handler of a request type. Each request is handled in its own service scope. The service is scoped, unless it is already
     /// registered with another lifetime.
     /// </summary>
-    /// <typeparam name="TRequest">
-    /// The type of the request. It must be registered with <see cref="GossipOptions.MessageTypes"/> before the node is created.
-    /// </typeparam>
-    /// <typeparam name="TReply">The type of the reply. It must be registered, too, or be <see cref="MessageReply"/>.</typeparam>
+    /// <typeparam name="TRequest">The request type. It is known by its name, unless <see cref="GossipOptions.MessageTypes"/> has it.</typeparam>
+    /// <typeparam name="TReply">The type of the reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <typeparam name="THandler">The service.</typeparam>
     /// <param name="services">The service collection.</param>
     /// <param name="options">The handler's concurrency and ordering. By default, it handles many requests concurrently, in no particular order.</param>
     /// <returns>The service collection.</returns>
-    /// <remarks>If the request type is not registered or already has a handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
+    /// <remarks>If the type cannot be serialized or already has a handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
     public static IServiceCollection AddGossipRequestHandler<
         TRequest,
         TReply,
@@ -84,7 +82,7 @@ public static class GossipHandlerServiceCollectionExtensions
     /// is handled in its own service scope. The service is scoped, unless it is already registered with another lifetime.
     /// </summary>
     /// <typeparam name="TRequest">The type of the requests. It needs no registration, except with trimming.</typeparam>
-    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <typeparam name="TReply">The type of a reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <typeparam name="THandler">The service.</typeparam>
     /// <inheritdoc cref="AddGossipSubscriber{TMessage, THandler}" path="/*[not(self::summary or self::typeparam)]"/>
     public static IServiceCollection AddGossipRequestSubscriber<

@@ -171,6 +171,7 @@ public static class GossipServiceCollectionExtensions
                     ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
                 StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
             };
+            node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
             foreach (var handler in provider.GetServices<ScopedHandler>())
             {
                 handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());

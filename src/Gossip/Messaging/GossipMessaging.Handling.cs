@@ -17,15 +17,15 @@ public sealed partial class GossipMessaging
     public IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Service.Handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Message, (context, cancellationToken) =>
-            WithoutReply(handler(context, cancellationToken)), options);
+        var run = Service.Hosted.Wrap((context, cancellationToken) => WithoutReply(handler(context, cancellationToken)));
+        return Service.Handlers.Add(MessageTypeNumber.CheckedOrNamed(type), MessageVerb.Message, run, options);
     }
 
     /// <summary>
     /// Registers a handler for many small messages. The handler normally runs on the thread that reads from the network. It gets the reliable messages of each
     /// sender one at a time, in the order in which they were sent. Use <see cref="Handle{T}"/> unless you have measured that it is too slow.
     /// </summary>
-    /// <typeparam name="T">The type of the messages. It must be registered. A struct without reference-type fields needs no allocation per message.</typeparam>
+    /// <typeparam name="T">The type of the messages. A struct without reference-type fields needs no allocation per message.</typeparam>
     /// <param name="handler">
     /// Receives a message and its sender. The handler must return within microseconds and never block, because it delays everything else on its connection. If
     /// it throws, or the message cannot be read as <typeparamref name="T"/>, the sender of a reliable message gets <see cref="SendOutcome.Failed"/>.
@@ -36,7 +36,7 @@ public sealed partial class GossipMessaging
     /// pool thread, so their calls can overlap with calls for the same sender's reliable messages. Some reliable messages are handled on a pool thread, too,
     /// for example if they are compressed or middleware is registered. They keep their order, apart from the two exceptions in <see cref="MessageOrdering"/>.
     /// </remarks>
-    /// <exception cref="MessageTypeException">The type is not registered, or already has a message handler.</exception>
+    /// <exception cref="MessageTypeException">The type cannot be serialized, or already has a message handler.</exception>
     [EditorBrowsable(EditorBrowsableState.Advanced)]
     public IDisposable HandleInline<T>(Action<T, NodeInstance> handler)
     {
@@ -65,7 +65,7 @@ public sealed partial class GossipMessaging
     {
         ArgumentNullException.ThrowIfNull(handler);
         return AddInline(
-            MessageTypeNumber.Checked(type),
+            MessageTypeNumber.CheckedOrNamed(type),
             context => handler(context.Payload.Encoded.Span, context.Sender),
             (sender, _, payload) => handler(payload, sender));
     }
@@ -90,7 +90,7 @@ public sealed partial class GossipMessaging
         {
             InlineRequest = Answer,
         };
-        return Service.Handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Request, entry);
+        return Service.Handlers.Add(MessageTypeNumber.CheckedOrNamed(type), MessageVerb.Request, entry);
 
         MessagePayload Answer(NodeInstance sender, ReadOnlySpan<byte> request) => handler(request, sender) is { Size: <= MaxReplySize } reply
             ? reply
@@ -126,7 +126,7 @@ public sealed partial class GossipMessaging
     public IDisposable HandleRequest(int type, Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Service.Handlers.Add(MessageTypeNumber.Checked(type), MessageVerb.Request, new MessageHandler(handler), options);
+        return Service.Handlers.Add(MessageTypeNumber.CheckedOrNamed(type), MessageVerb.Request, Service.Hosted.Wrap(new(handler)), options);
     }
 
     /// <summary>

@@ -25,11 +25,17 @@ public sealed partial class GossipMessaging : IGossipMessaging
 
     internal MessagingService Service { get; }
 
-    /// <summary>Encodes an object of a registered type, for the methods that take a type number.</summary>
-    /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
+    /// <summary>Gets the number that messages and requests of a type have, for middleware and for the methods that take a type number.</summary>
+    /// <typeparam name="T">The type.</typeparam>
+    /// <returns>The registered number, or that of the type's name.</returns>
+    /// <exception cref="MessageTypeException">The type cannot be serialized.</exception>
+    public int NumberOf<T>() => _types.NumberOf<T>();
+
+    /// <summary>Encodes an object, for the methods that take a type number.</summary>
+    /// <typeparam name="T">The type of the object.</typeparam>
     /// <param name="value">The object.</param>
     /// <returns>The payload. As a reply, it has the number of its type: see <see cref="MessagePayload.ReplyType"/>.</returns>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
+    /// <exception cref="MessageTypeException">The type cannot be serialized.</exception>
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     public MessagePayload Payload<T>(T value)
     {
@@ -47,7 +53,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     /// <inheritdoc/>
     public ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default) =>
-        _calls.SendCoreAsync(target, MessageTypeNumber.Checked(type), payload, options, cancellationToken);
+        _calls.SendCoreAsync(target, MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken);
 
     /// <inheritdoc/>
     public Task<TReply> RequestAsync<TRequest, TReply>(
@@ -57,7 +63,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     /// <inheritdoc/>
     public Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        _calls.RequestCoreAsync(Target.Node(to), MessageTypeNumber.Checked(type), payload, options, cancellationToken);
+        _calls.RequestCoreAsync(Target.Node(to), MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken);
 
     /// <inheritdoc/>
     public bool TryPost<T>(NodeId to, T message)
@@ -84,7 +90,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
     public bool TryPost(NodeId to, int type, MessagePayload payload) =>
-        _calls.TryPostDirect(to, MessageTypeNumber.Checked(type), payload) ?? _calls.PostViaSend(to, type, payload);
+        _calls.TryPostDirect(to, MessageTypeNumber.CheckedOrNamed(type), payload) ?? _calls.PostViaSend(to, type, payload);
 
     /// <inheritdoc/>
     [OverloadResolutionPriority(-1)] // a first argument of `default` is a NodeId
@@ -96,7 +102,8 @@ public sealed partial class GossipMessaging : IGossipMessaging
     [OverloadResolutionPriority(-1)]
     public async Task<MessagePayload> RequestAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        await _calls.RequestCoreAsync(_calls.ChooseOne(target), MessageTypeNumber.Checked(type), payload, options, cancellationToken).ConfigureAwait(false);
+        await _calls.RequestCoreAsync(_calls.ChooseOne(target), MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken)
+            .ConfigureAwait(false);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TRequest, TReply>(
@@ -115,7 +122,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(target);
-        return _calls.GatherAsync(target, MessageTypeNumber.Checked(type), payload, static reply => reply, options, cancellationToken);
+        return _calls.GatherAsync(target, MessageTypeNumber.CheckedOrNamed(type), payload, static reply => reply, options, cancellationToken);
     }
 
     /// <summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
@@ -131,7 +130,7 @@ internal static class GossipTracing
         .SetTag("messaging.operation.name", activity.OperationName[NamePrefix.Length..])
         .SetTag(MessagingInstruments.OperationTypeTag, MessagingInstruments.OperationTypeOf(activity.Kind is ActivityKind.Consumer or ActivityKind.Server))
         .SetTag(MessagingInstruments.TypeTag, type)
-        .SetTag(MessagingInstruments.TopicTag, topic ?? type.ToString(CultureInfo.InvariantCulture));
+        .SetTag(MessagingInstruments.TopicTag, topic ?? MessageTypeNames.Describe(type));
 
     private static void Fail(Activity? activity, string? type, string? description) =>
         activity?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, description);

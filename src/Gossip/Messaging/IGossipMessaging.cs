@@ -3,14 +3,14 @@ namespace Gossip;
 /// <summary>Sends messages and requests to members, and registers handlers for received ones. Thread-safe.</summary>
 public interface IGossipMessaging
 {
-    /// <summary>Sends an object of a registered type.</summary>
-    /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
+    /// <summary>Sends an object.</summary>
+    /// <typeparam name="T">The type of the object.</typeparam>
     /// <param name="target">The recipients. The node sends to itself only as the owner of a key.</param>
     /// <param name="message">The object.</param>
     /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
     /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
     /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
-    /// <exception cref="MessageTypeException">The type is not registered, or the type number is out of range.</exception>
+    /// <exception cref="MessageTypeException">The type cannot be serialized, or the type number is out of range.</exception>
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     /// <exception cref="MessageTooLargeException">
     /// The payload exceeds its limit (see <see cref="GossipMessaging.MaxMessageSize"/> and <see cref="MessagingOptions.MaxMessageBytes"/>), or the headers
@@ -26,8 +26,8 @@ public interface IGossipMessaging
     ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends an object of a registered type to one node, and returns at once.</summary>
-    /// <typeparam name="T">The type of the object. It must be registered.</typeparam>
+    /// <summary>Sends an object to one node, and returns at once.</summary>
+    /// <typeparam name="T">The type of the object.</typeparam>
     /// <param name="to">The recipient. A node never sends to itself.</param>
     /// <param name="message">The object.</param>
     /// <returns>
@@ -40,7 +40,7 @@ public interface IGossipMessaging
     /// <see cref="HandlerOptions.Ordering"/> get messages in the order in which <c>TryPost</c> and <c>SendAsync</c> were called. However, later messages can
     /// overtake a message that is above 4 MiB, or that an asynchronous outbound middleware delays. The caller never learns whether a message was handled.
     /// </remarks>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
+    /// <exception cref="MessageTypeException">The type cannot be serialized.</exception>
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     /// <exception cref="MessageTooLargeException">The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
@@ -48,8 +48,8 @@ public interface IGossipMessaging
     bool TryPost<T>(NodeId to, T message);
 
     /// <summary>Sends a request to a member and waits for the reply.</summary>
-    /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of the reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <typeparam name="TRequest">The type of the request.</typeparam>
+    /// <typeparam name="TReply">The type of the reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="to">The member. A node cannot send a request to itself.</param>
     /// <param name="request">The request.</param>
     /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
@@ -63,7 +63,7 @@ public interface IGossipMessaging
     /// </exception>
     /// <exception cref="RequestTimeoutException">No reply arrived within the timeout.</exception>
     /// <exception cref="MemberUnreachableException">The member is unknown or could not be reached, or it has left, died or restarted.</exception>
-    /// <exception cref="MessageTypeException">A type is not registered, or the type number is out of range.</exception>
+    /// <exception cref="MessageTypeException">A type cannot be serialized, or the type number is out of range.</exception>
     /// <exception cref="PayloadException">The request cannot be encoded, or the reply has another type or cannot be read.</exception>
     /// <exception cref="MessageTooLargeException">
     /// The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>, or the headers exceed their limits (32 headers, 4096 bytes).
@@ -94,14 +94,14 @@ public interface IGossipMessaging
     /// yields exactly one result, a reply or an error, within <see cref="RequestOptions.Timeout"/>.
     /// </summary>
     /// <remarks>Ending the enumeration early cancels the remaining requests and the tokens of their handlers.</remarks>
-    /// <typeparam name="TRequest">The type of the request. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <typeparam name="TRequest">The type of the request.</typeparam>
+    /// <typeparam name="TReply">The type of a reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="target">The recipients. The node asks itself only as the owner of a key.</param>
     /// <param name="request">The request.</param>
     /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
     /// <param name="cancellationToken">Cancels the requests that are not answered yet.</param>
     /// <returns>The replies and errors, in the order in which they arrive.</returns>
-    /// <exception cref="MessageTypeException">A type is not registered.</exception>
+    /// <exception cref="MessageTypeException">A type cannot be serialized.</exception>
     /// <exception cref="PayloadException">The request cannot be encoded.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping. Thrown when the enumeration begins.</exception>
     /// <exception cref="GossipStateException">The node has not started, or has left the cluster. Thrown when the enumeration begins.</exception>
@@ -109,15 +109,15 @@ public interface IGossipMessaging
     IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TRequest, TReply>(
         Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Registers a handler for the messages of a registered type. This is the usual way to receive messages.</summary>
-    /// <typeparam name="T">The type of the messages. It must be registered with <see cref="MessageTypeRegistry"/>.</typeparam>
+    /// <summary>Registers a handler for the messages of a type. This is the usual way to receive messages.</summary>
+    /// <typeparam name="T">The type of the messages.</typeparam>
     /// <param name="handler">
     /// Handles a message. Many calls can run at the same time. The cancellation token fires when the node stops. If the handler throws, or the message cannot
     /// be read as <typeparamref name="T"/>, the sender of a reliable message gets <see cref="SendOutcome.Failed"/>.
     /// </param>
     /// <param name="options">The concurrency and order of the handler. Default: many messages at the same time, in no order.</param>
     /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
-    /// <exception cref="MessageTypeException">The type is not registered, or already has a message handler.</exception>
+    /// <exception cref="MessageTypeException">The type cannot be serialized, or already has a message handler.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable Handle<T>(Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
 
@@ -133,16 +133,16 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
 
-    /// <summary>Registers a handler for the requests of a registered type.</summary>
-    /// <typeparam name="TRequest">The type of the requests. It must be registered.</typeparam>
-    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <summary>Registers a handler for the requests of a type.</summary>
+    /// <typeparam name="TRequest">The type of the requests.</typeparam>
+    /// <typeparam name="TReply">The type of a reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="handler">
     /// Returns the reply to a request. Many calls can run at the same time. The cancellation token fires when the request is cancelled or times out, or when
     /// the node stops. If the handler throws, the sender gets a <see cref="RemoteHandlerException"/>.
     /// </param>
     /// <param name="options">The concurrency and order of the handler. Default: many requests at the same time, in no order.</param>
     /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
-    /// <exception cref="MessageTypeException">A type is not registered, or the type of the request already has a request handler.</exception>
+    /// <exception cref="MessageTypeException">A type cannot be serialized, or the type of the request already has a request handler.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable HandleRequest<TRequest, TReply>(Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null);
 

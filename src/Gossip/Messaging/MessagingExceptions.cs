@@ -63,7 +63,10 @@ public sealed class NoHandlerException : RequestException
 {
     /// <summary>Creates the exception.</summary>
     public NoHandlerException(NodeInstance target, int type)
-        : base(target, $"{target} has no request handler for message type {type}. Add the handler before that node starts, and check the type number.") =>
+        : base(
+            target,
+            $"{target} has no request handler for message type {Messaging.MessageTypeNames.Describe(type)}. Add the handler before that node starts, and "
+            + (type > MessageTypeNumber.Max ? "check the type's name. Versions before 0.4 know only type numbers." : "check the type number.")) =>
         Type = type;
 
     internal NoHandlerException(NodeInstance target, int type, string verb)

@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 internal static partial class MessagingLog
 {
     [LoggerMessage(400, LogLevel.Warning, "The handler of message type {Type} threw on {Verb} {Id} from {Sender}.")]
-    public static partial void HandlerFailed(this ILogger logger, int type, MessageVerb verb, ulong id, NodeInstance sender, Exception exception);
+    public static partial void HandlerFailed(this ILogger logger, string type, MessageVerb verb, ulong id, NodeInstance sender, Exception exception);
 
     [LoggerMessage(401, LogLevel.Debug, "A malformed {Kind} from {Sender} was dropped.")]
     public static partial void Malformed(this ILogger logger, Wire.MessageKind kind, NodeInstance sender);
@@ -43,4 +43,11 @@ internal static partial class MessagingLog
         "The handler of {Handler} was disposed, but a call of it is still running after {Timeout}. The disposal no longer waits for it. "
             + "Let the handler end sooner, or raise GossipOptions.StopTimeout.")]
     public static partial void DisposalTimedOut(this ILogger logger, string handler, TimeSpan timeout);
+
+    [LoggerMessage(
+        410,
+        LogLevel.Warning,
+        "Messages are sent without the caller's context ({Header}, {Size} bytes), because they can have at most 32 headers with 4096 bytes in all. "
+        + "Move large values into the message.")]
+    public static partial void ContextLeftOut(this ILogger logger, string header, int size);
 }

@@ -37,6 +37,7 @@ internal sealed class MessagingService : INodeService
         options.Validate();
         _host = host;
         Types = types;
+        Hosted = new HostedMessages(host);
         Instruments = new MessagingInstruments(host, types);
         var transmitter = new EnvelopeTransmitter(host);
         var compression = new PayloadCompression(options);
@@ -72,6 +73,8 @@ internal sealed class MessagingService : INodeService
     public MessageSender Sender { get; }
 
     public OwnDelivery Own { get; }
+
+    public HostedMessages Hosted { get; }
 
     /// <summary>Cancelled when messaging has stopped.</summary>
     public CancellationToken Stopped => _invocation.Stopped;

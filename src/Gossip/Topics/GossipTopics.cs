@@ -90,7 +90,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     {
         ArgumentNullException.ThrowIfNull(handler);
         options = SubscribeOptions.Checked(options);
-        var consumer = new TopicConsumer(pattern, (context, token) => GossipMessaging.WithoutReply(handler(context, token)), options.ForHandler);
+        var run = _messages.Hosted.Wrap((context, token) => GossipMessaging.WithoutReply(handler(context, token)));
+        var consumer = new TopicConsumer(pattern, run, options.ForHandler);
         return await AddAsync(pattern, consumer, options, cancellationToken).ConfigureAwait(false);
     }
 
@@ -161,7 +162,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         ArgumentNullException.ThrowIfNull(handler);
         options = SubscribeOptions.Checked(options) with { QueueGroup = TopicRequests.Group };
         var announced = TopicRequests.Checked(pattern, isPattern: true);
-        return await AddAsync(announced, new RequestConsumer(pattern, new(handler), options.ForHandler), options, cancellationToken).ConfigureAwait(false);
+        var consumer = new RequestConsumer(pattern, _messages.Hosted.Wrap(new(handler)), options.ForHandler);
+        return await AddAsync(announced, consumer, options, cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>

@@ -121,8 +121,8 @@ public interface IGossipTopics
 
     /// <inheritdoc cref="HandleRequestAsync"/>
     /// <typeparam name="TRequest">The type of the requests. It needs no registration, except with trimming. If it has one, it must match.</typeparam>
-    /// <typeparam name="TReply">The type of a reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
-    /// <exception cref="MessageTypeException">The type of the replies is not registered.</exception>
+    /// <typeparam name="TReply">The type of a reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <exception cref="MessageTypeException">The type of the replies cannot be serialized.</exception>
     Task<IAsyncDisposable> HandleRequestAsync<TRequest, TReply>(
         string pattern,
         Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler,
@@ -131,7 +131,7 @@ public interface IGossipTopics
 
     /// <inheritdoc cref="RequestAsync(string, int, MessagePayload, RequestOptions?, CancellationToken)"/>
     /// <typeparam name="TRequest">The type of the request. It needs no registration, except with trimming.</typeparam>
-    /// <typeparam name="TReply">The type of the reply: a registered type, text, bytes, JSON, or <see cref="MessageReply"/> for any.</typeparam>
+    /// <typeparam name="TReply">The type of the reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <exception cref="PayloadException">The request cannot be encoded, or the reply has another type or cannot be read.</exception>
     Task<TReply> RequestAsync<TRequest, TReply>(string topic, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -149,7 +149,7 @@ public interface IGossipTopics
     /// <exception cref="NoSubscriberException">No handler matches the topic. The call does not wait for one.</exception>
     /// <exception cref="RequestException">The request failed, with the same exceptions as a request to a member.</exception>
     /// <exception cref="TopicException">The topic is not valid.</exception>
-    /// <exception cref="MessageTypeException">The number is out of range, or the type of the reply is not registered.</exception>
+    /// <exception cref="MessageTypeException">The number is out of range, or the type of the reply cannot be serialized.</exception>
     /// <exception cref="MessageTooLargeException">The request exceeds <see cref="MessagingOptions.MaxMessageBytes"/>, or its headers their limits.</exception>
     /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Serialization.Configuration;
 using Orleans.Serialization.Serializers;
 
 namespace Orleans.Clustering.Gossip;
@@ -30,12 +31,25 @@ internal static class GossipClusteringServices
         services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>, PostConfigureClusterName>();
         services.Replace(ServiceDescriptor.Singleton<IOptionsFactory<GossipOptions>, NodeOptionsFactory>());
         services.ConfigureFormatter<GossipClusteringOptions>();
+        AddMessages(services);
     }
 
-    private sealed class ConfigureFromHost(IEnumerable<IConfigureOptions<GossipOptions>> hostSetups) : IConfigureOptions<GossipClusteringOptions>
+    private static void AddMessages(IServiceCollection services)
+    {
+        services.AddSingleton<OrleansCodec>();
+        services.AddSingleton<OrleansMessageHost>();
+        services.AddSingleton<IMessageHost>(static provider => provider.GetRequiredService<OrleansMessageHost>());
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HandlerLifecycle>();
+        services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>, HandlerLifecycle>();
+        services.Configure<TypeManifestOptions>(static types => types.AllowedTypes.UnionWith([typeof(SendOutcome).FullName!, typeof(PayloadKind).FullName!]));
+    }
+
+    private sealed class ConfigureFromHost(IEnumerable<IConfigureOptions<GossipOptions>> hostSetups, OrleansCodec codec)
+        : IConfigureOptions<GossipClusteringOptions>
     {
         public void Configure(GossipClusteringOptions options)
         {
+            options.MessageTypes.AddCodec(codec); // before the application registers types that need it
             foreach (var setup in hostSetups)
             {
                 setup.Configure(options);

@@ -132,6 +132,7 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
         if (Silo is not null)
         {
             _options.Metadata[SiloAddressMetadata.SiloKey] = SiloRow.KeyOf(Silo);
+            _options.Metadata[IMessageHost.PausedKey] = "starting"; // until HandlerLifecycle deletes it
         }
 
         await Node.StartAsync(Stopping).ConfigureAwait(false);

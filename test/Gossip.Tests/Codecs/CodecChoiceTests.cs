@@ -68,7 +68,7 @@ public sealed class CodecChoiceTests
     public void Invalid_codec_number_throws()
     {
         var types = new MessageTypeRegistry();
-        foreach (var number in new[] { -1, 0, 1, 2, 6, 63, 256 })
+        foreach (var number in new[] { -1, 0, 1, 2, 7, 63, 256 })
         {
             Assert.Contains("64", Assert.Throws<MessageTypeException>(() => types.AddCodec(new TextCodec((PayloadKind)number))).Message, StringComparison.Ordinal);
         }

@@ -72,6 +72,10 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         await TalkAsync(first, ours, heard);
         await Awaiting.UntilAsync(async () => await ours[0].GetCoordinationStatusAsync(Token) is { Voters.Length: Voters, MissingVoters: 0 });
 
+        var named = Assert.Single((await ours[0].Messages.SendAsync(Target.Node(first.Id), new Version(1, 2), cancellationToken: Token)).Targets);
+        Assert.Equal(SendOutcome.NoHandler, named.Outcome);
+        Assert.Contains("upgrade that node", named.Error, StringComparison.Ordinal);
+
         await ours[0].Store.SetAsync("during", "green", cancellationToken: Token);
         Assert.Equal("green", await second.DoAsync("get during"));
         Assert.Null(await ours[0].Locks.TryAcquireAsync("job", cancellationToken: Token));

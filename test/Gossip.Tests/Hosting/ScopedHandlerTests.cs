@@ -45,12 +45,12 @@ public sealed class ScopedHandlerTests
     }
 
     [Fact]
-    public async Task Unregistered_message_type_stops_the_start()
+    public async Task Message_type_that_cannot_be_serialized_stops_the_start()
     {
         await using var cluster = new LocalCluster();
         using var host = Build(cluster.Options(), static services => services.AddGossipHandler<string[], Unregistered>());
         var error = await Assert.ThrowsAsync<MessageTypeException>(() => host.StartAsync(Token));
-        Assert.Contains("String[]", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Stack", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -183,8 +183,8 @@ public sealed class ScopedHandlerTests
             Result = await topics.PublishAsync("orders.eu", new Order(2, "tea"), Patient, cancellationToken);
     }
 
-    private sealed class Unregistered : IMessageHandler<string[]>
+    private sealed class StackHandler : IMessageHandler<Stack<int>>
     {
-        public ValueTask HandleAsync(string[] message, MessageContext context, CancellationToken cancellationToken) => default;
+        public ValueTask HandleAsync(Stack<int> message, MessageContext context, CancellationToken cancellationToken) => default;
     }
 }

@@ -7,7 +7,7 @@ using Gossip.Primitives;
 namespace Gossip;
 
 /// <summary>Writes objects as JSON, using the contract (<see cref="JsonTypeInfo{T}"/>) that their type was registered with.</summary>
-public sealed class JsonCodec : IMessageCodec
+public sealed class JsonCodec : IMessageCodec, IContractCodec
 {
     private JsonCodec()
     {
@@ -23,11 +23,13 @@ public sealed class JsonCodec : IMessageCodec
     public string Name => "json";
 
     /// <inheritdoc/>
-    public void Check<T>(JsonTypeInfo<T>? contract) =>
-        new ContractCheck(
+    public void Check<T>(JsonTypeInfo<T>? contract) => ((IContractCodec)this).CreateCheck(contract).Check(typeof(T));
+
+    ContractCheck IContractCodec.CreateCheck<T>(JsonTypeInfo<T>? contract) =>
+        new(
             GetRequiredContract(contract).Options.GetTypeInfo,
             static _ => false,
-            static info => JsonSerializer.Deserialize(info.Kind == JsonTypeInfoKind.Dictionary ? "{}"u8 : "[]"u8, info)).Check(typeof(T));
+            static info => JsonSerializer.Deserialize(info.Kind == JsonTypeInfoKind.Dictionary ? "{}"u8 : "[]"u8, info));
 
     /// <inheritdoc/>
     public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract)

@@ -18,7 +18,7 @@ namespace Gossip;
 /// An object's members come from its JSON contract (<see cref="JsonTypeInfo"/>). One source-generated context therefore serves both JSON and MessagePack, even
 /// with trimming and native AOT. Each map key is the property's name, or the name in its <c>JsonPropertyName</c> attribute. A JSON naming policy has no effect.
 /// </remarks>
-public sealed class MessagePackCodec : IMessageCodec
+public sealed class MessagePackCodec : IMessageCodec, IContractCodec
 {
     private readonly FrozenDictionary<Type, MessagePackConverter> _customConverters;
     private readonly MessagePackSerializerOptions? _serializerOptions;
@@ -76,7 +76,9 @@ public sealed class MessagePackCodec : IMessageCodec
     public string Name => "messagepack";
 
     /// <inheritdoc/>
-    public void Check<T>(JsonTypeInfo<T>? contract) => GetContracts(contract).Check(typeof(T));
+    public void Check<T>(JsonTypeInfo<T>? contract) => GetContracts(contract).CreateCheck().Check(typeof(T));
+
+    ContractCheck IContractCodec.CreateCheck<T>(JsonTypeInfo<T>? contract) => GetContracts(contract).CreateCheck();
 
     /// <inheritdoc/>
     public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract)

@@ -67,8 +67,8 @@ internal sealed class MessagePackContracts : IFormatterResolver
     public MessagePackConverter GetConverter(Type type) =>
         _converters.TryGetValue(type, out var converter) ? converter : _converters.GetOrAdd(type, static (type, contracts) => contracts.Build(type), this);
 
-    /// <summary>Refuses a type whose objects can be written but not read back.</summary>
-    public void Check(Type type) => new ContractCheck(ContractOf, candidate => !GetConverter(candidate).FollowsContract, ReadEmpty).Check(type);
+    /// <summary>Creates the check that refuses a type whose objects can be written but not read back.</summary>
+    public ContractCheck CreateCheck() => new(ContractOf, candidate => !GetConverter(candidate).FollowsContract, ReadEmpty);
 
     public IMessagePackFormatter<T> GetFormatter<T>() =>
         (IMessagePackFormatter<T>)_formatters.GetOrAdd(

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using Gossip.Coordination;
 
@@ -25,6 +26,11 @@ public sealed class StoreEntry
     /// changed since.
     /// </summary>
     public long Version { get; }
+
+    /// <summary>Creates an entry that reads its value with a node's types and codecs, for a library that carries entries between processes.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static StoreEntry Create(string key, MessagePayload value, long version, MessageTypeRegistry types) =>
+        new(new StoredEntry(key, value.Kind, value.Encoded, version), types);
 
     /// <summary>Reads the value as text. This also works for a number that <see cref="GossipStore.IncrementAsync"/> wrote.</summary>
     /// <returns>The text.</returns>

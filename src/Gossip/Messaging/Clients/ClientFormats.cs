@@ -42,8 +42,8 @@ internal sealed partial record ClientMessage(
 
     /// <summary>Refuses reserved type numbers, so that no node can make a member send the library's own messages.</summary>
     private bool IsWellFormed() =>
-        Type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max && Codec is > 0 and <= MessageTypeRegistry.MaxCodec
-        && Enum.IsDefined(Delivery) && Enum.IsDefined(WhenFull);
+        Type is (>= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max) or >= MessageTypeNames.First
+        && Codec is > 0 and <= MessageTypeRegistry.MaxCodec && Enum.IsDefined(Delivery) && Enum.IsDefined(WhenFull);
 }
 
 /// <summary>The reply to a <see cref="ClientMessage"/>. It leaves out clients that are not connected to the member.</summary>

@@ -56,7 +56,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     public long Bytes { get; set; }
 
     public virtual void LogFailure(ILogger logger, MessageContext context, Exception error) =>
-        logger.HandlerFailed(context.Type, context.Verb, context.Id, context.Sender, error);
+        logger.HandlerFailed(MessageTypeNames.Describe(context.Type), context.Verb, context.Id, context.Sender, error);
 
     /// <summary>Counts an inline call until <see cref="EndInline"/>. Returns false if the handler is closed, in which case the call must not begin.</summary>
     public bool BeginInline()

@@ -161,7 +161,7 @@ internal sealed class HandlerInvocation(
     {
         counters.CountHandlerError();
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
-        host.Logger.HandlerFailed(envelope.Type, verb, envelope.Address.Sequence, origin.Sender, error);
+        host.Logger.HandlerFailed(MessageTypeNames.Describe(envelope.Type), verb, envelope.Address.Sequence, origin.Sender, error);
         if (envelope.Mode != MessageMode.BestEffort)
         {
             Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, Answer.Failed(error));

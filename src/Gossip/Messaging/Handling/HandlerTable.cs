@@ -30,8 +30,8 @@ internal sealed class HandlerTable(HandlerQueue queue)
 
     /// <summary>The number of waiting messages for each application handler, by message type.</summary>
     public IEnumerable<(int Type, int Waiting)> Waiting => _handlers
-        .Where(static pair => pair.Key >= Key(MessageTypeNumber.FirstLibrary, MessageVerb.Message))
-        .Select(static pair => (pair.Key >> 1, pair.Value.Waiting));
+        .Select(static pair => (Type: pair.Key >>> 1, pair.Value.Waiting))
+        .Where(static handler => handler.Type >= MessageTypeNumber.FirstLibrary);
 
     public HandlerEntry? Find(int type, MessageVerb verb) => _handlers.TryGetValue(Key(type, verb), out var entry) ? entry : null;
 
@@ -42,10 +42,10 @@ internal sealed class HandlerTable(HandlerQueue queue)
 
     /// <inheritdoc cref="Add(int, MessageVerb, MessageHandler, HandlerOptions?, InlineHandler?)"/>
     public IDisposable Add(int type, MessageVerb verb, HandlerEntry entry) => _handlers.TryAdd(Key(type, verb), entry)
-        ? new Registration(_handlers, queue, $"message type {type}", new(Key(type, verb), entry))
+        ? new Registration(_handlers, queue, $"message type {MessageTypeNames.Describe(type)}", new(Key(type, verb), entry))
         : throw new MessageTypeException(
-            $"Message type {type} already has a {(verb == MessageVerb.Request ? "request" : "message")} handler: "
-            + "dispose the first registration, or use another type number.");
+            $"Message type {MessageTypeNames.Describe(type)} already has a {(verb == MessageVerb.Request ? "request" : "message")} handler: "
+            + "dispose the first registration, or use another type.");
 
     private static int Key(int type, MessageVerb verb) => (type << 1) | (verb == MessageVerb.Request ? 1 : 0);
 

@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Gossip;
 
@@ -27,7 +29,7 @@ public sealed class MessageContext
     /// <summary>The id and generation of the node that sent the message.</summary>
     public required NodeInstance Sender { get; init; }
 
-    /// <summary>The message type number, from 0 to <see cref="MessageTypeNumber.Max"/>.</summary>
+    /// <summary>The message type number: the registered one, or <see cref="MessageTypeNumber.FromName"/> of the type's name.</summary>
     public required int Type { get; init; }
 
     /// <summary>The kind of the message: a one-way message, a request or a stream.</summary>
@@ -53,6 +55,11 @@ public sealed class MessageContext
 
     /// <summary>The content.</summary>
     public required MessagePayload Payload { get; init; }
+
+    /// <summary>What the node's <see cref="IMessageHost"/> keeps with the message for its own methods.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [JsonIgnore]
+    public object? HostData { get; set; }
 
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using System.Globalization;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
@@ -46,7 +45,7 @@ internal sealed class MessagingInstruments
         _host = host;
         _types = new LabelSet<int>(
             number => types.Find(number)?.Name
-                ?? (number == MessageTypeNumber.Publication ? nameof(MessageTypeNumber.Publication) : number.ToString(CultureInfo.InvariantCulture)));
+                ?? (number == MessageTypeNumber.Publication ? nameof(MessageTypeNumber.Publication) : MessageTypeNames.Describe(number)));
         _operations = host.Meter.Histogram(
             "messaging.client.operation.duration", "s", "Time from the start of a send, request or publication until its acknowledgement or reply.", Durations);
         _handlers = host.Meter.Histogram("messaging.process.duration", "s", "Time that handlers took, with their middleware.", Durations);

@@ -28,7 +28,7 @@ public static class MiddlewareExtensions
     {
         ArgumentNullException.ThrowIfNull(messages);
         ArgumentNullException.ThrowIfNull(isAllowed);
-        MessageTypeNumber.Checked(type);
+        MessageTypeNumber.CheckedOrNamed(type);
         return messages.Use((context, next, cancellationToken) =>
             context.Type != type || context.Verb == MessageVerb.Stream || isAllowed(context, messages.Service.FindMember(context.Sender))
                 ? next(context, cancellationToken)

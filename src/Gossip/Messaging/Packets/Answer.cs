@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Primitives;
 using Gossip.Wire;
 
@@ -7,6 +8,8 @@ namespace Gossip.Messaging;
 internal readonly record struct Answer(
     SendOutcome Outcome, string? Error = null, string? ErrorType = null, MessagePayload Reply = default, PartList Parts = default)
 {
+    private const string NoHandlerPrefix = "no handler for message type ";
+
     public static Answer MemberLeft => new(SendOutcome.Left, "the member left, died or restarted");
 
     /// <summary>The outcome of a call that was still pending when this node stopped.</summary>
@@ -20,7 +23,15 @@ internal readonly record struct Answer(
 
     public static Answer NoConnectionIn(int attempts) => new(SendOutcome.Unreachable, $"no connection in {attempts} attempts");
 
-    public static Answer NoHandler(int type) => new(SendOutcome.NoHandler, $"no handler for message type {type}");
+    public static Answer NoHandler(int type) => new(SendOutcome.NoHandler, NoHandlerPrefix + (type == MessageTypeNames.Placeholder
+        ? "names before version 0.4: upgrade that node, or register the type with a number"
+        : MessageLimits.Truncate(MessageTypeNames.Describe(type), MessageLimits.MaxErrorTypeBytes)));
+
+    /// <summary>Puts the name of a type into another node's answer. A node without a handler rarely knows more than the name's number.</summary>
+    public static Answer NoHandler(string? error) => error?.StartsWith(NoHandlerPrefix, StringComparison.Ordinal) == true
+        && int.TryParse(error.AsSpan(NoHandlerPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var type)
+        ? NoHandler(type)
+        : new(SendOutcome.NoHandler, error);
 
     public static Answer Refused(string reason) => new(SendOutcome.Refused, reason);
 
@@ -107,8 +118,9 @@ internal ref struct AnswerFields
     private const int CountField = 13;
     private const int TypeField = 14;
     private const int HeaderField = 15;
+    private const int NameField = 16;
 
-    private const int MaxFixedSize = 48; // in bytes: the numeric fields after the address, plus the payload's field key and length
+    private const int MaxFixedSize = 56; // in bytes: the numeric fields after the address, plus the payload's field key and length
 
     private DeliveryAddress _address;
     private int _outcome;
@@ -121,6 +133,7 @@ internal ref struct AnswerFields
     private int _partsCount;
     private int _count;
     private int _type;
+    private int _name;
     private MessageHeaders _headers;
     private ReadOnlySpan<byte> _source;
 
@@ -177,6 +190,9 @@ internal ref struct AnswerFields
                 case TypeField:
                     reader.Read(ref answer._type);
                     break;
+                case NameField:
+                    reader.Read(ref answer._name);
+                    break;
                 case HeaderField:
                     answer._headers.ValidateAndCount(reader.Bytes);
                     break;
@@ -185,16 +201,20 @@ internal ref struct AnswerFields
             }
         }
 
-        // A target can report only Handled, NoHandler, Failed or Refused. The sender itself determines Sent, TimedOut, Unreachable and Left.
-        return !reader.Malformed
-            && answer._outcome is >= (int)SendOutcome.Handled and <= (int)SendOutcome.Refused
-            && answer._count <= MaxCount
-            && answer._type <= MessageTypeNumber.Max
-            && answer._headers.IsValid
-            && answer._error.Length <= MessageLimits.MaxErrorBytes
-            && answer._errorType.Length <= MessageLimits.MaxErrorTypeBytes
-            && answer._payload.Length <= MessageLimits.MaxPayloadSize;
+        return !reader.Malformed && answer.IsValid;
     }
+
+    private readonly int Type => _name >= MessageTypeNames.First ? _name : _type;
+
+    // A target can report only Handled, NoHandler, Failed or Refused. The sender itself determines Sent, TimedOut, Unreachable and Left.
+    private readonly bool IsValid =>
+        _outcome is >= (int)SendOutcome.Handled and <= (int)SendOutcome.Refused
+        && _count <= MaxCount
+        && _type <= MessageTypeNumber.Max
+        && _headers.IsValid
+        && _error.Length <= MessageLimits.MaxErrorBytes
+        && _errorType.Length <= MessageLimits.MaxErrorTypeBytes
+        && _payload.Length <= MessageLimits.MaxPayloadSize;
 
     /// <summary>Copies the fields out of the packet. The earlier parts of a large reply are in <paramref name="store"/>.</summary>
     public readonly Answer ToAnswer(MessageKind kind, NodeInstance from, PartStore store, PayloadFormats formats)
@@ -215,11 +235,11 @@ internal ref struct AnswerFields
             }
 
             return formats.TryDecode(_codec, _compression, _payload, reassembled, out var reply, out var refusal)
-                ? new Answer(SendOutcome.Handled, Reply: reply.AsReply(_type, _headers.IsEmpty ? null : _headers.Read(_source, HeaderField)))
+                ? new Answer(SendOutcome.Handled, Reply: reply.AsReply(Type, _headers.IsEmpty ? null : _headers.Read(_source, HeaderField)))
                 : Answer.Refused(refusal);
         }
 
-        return new Answer((SendOutcome)_outcome, Text(_error), Text(_errorType));
+        return _outcome == (int)SendOutcome.NoHandler ? Answer.NoHandler(Text(_error)) : new Answer((SendOutcome)_outcome, Text(_error), Text(_errorType));
     }
 
     public static int SizeBound(in Answer answer) =>
@@ -248,7 +268,7 @@ internal ref struct AnswerFields
             writer.Bytes(PayloadField, answer.Reply.Encoded.Span);
             writer.Number(PartsIdField, answer.Parts.Id);
             writer.Number(PartsCountField, answer.Parts.Count);
-            writer.Number(TypeField, answer.Reply.ReplyType ?? 0);
+            MessageTypeNames.Write(ref writer, TypeField, NameField, answer.Reply.ReplyType ?? 0);
             MessageHeaders.Write(ref writer, HeaderField, answer.Reply.ReplyHeadersOrNull);
         }
 

@@ -27,6 +27,7 @@ internal ref struct Envelope
     // Field 12 belongs to DeliveryAddress.
     private const int PartsIdField = 13;
     private const int PartsCountField = 14;
+    private const int NameField = 15;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
 
@@ -35,6 +36,7 @@ internal ref struct Envelope
     private MessageHeaders _headers;
     private int _mode;
     private int _type;
+    private int _name;
     private int _codec;
     private int _compression;
     private ulong _created;
@@ -47,7 +49,7 @@ internal ref struct Envelope
 
     public readonly MessageMode Mode => (MessageMode)_mode;
 
-    public readonly int Type => _type;
+    public readonly int Type => _name >= MessageTypeNames.First ? _name : _type;
 
     public readonly int Codec => _codec;
 
@@ -108,7 +110,7 @@ internal ref struct Envelope
         TimeSpan timeout)
     {
         writer.Number(ModeField, (int)mode);
-        writer.Number(TypeField, type);
+        MessageTypeNames.Write(ref writer, TypeField, NameField, type);
         writer.Number(CodecField, (int)payload.Kind);
         writer.Number(CompressionField, payload.CompressorId);
         writer.Fixed64(CreatedField, (ulong)created.UtcTicks);
@@ -129,10 +131,10 @@ internal ref struct Envelope
         var milliseconds = timeout == MessageLimits.DefaultTimeout ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds);
         writer.Varint(
             (ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(type) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId)
-                + SizeOf(milliseconds)
+                + SizeOf(milliseconds) + (type < MessageTypeNames.First ? 0 : SizeOf(MessageTypeNames.Placeholder))
             + (created == 0 ? 0 : 1 + sizeof(ulong)) + 1 + WireWriter.SizeOfVarint((ulong)payload.Size) + payload.Size));
         writer.Number(ModeField, mode == MessageMode.Request ? (int)mode : 0);
-        writer.Number(TypeField, type);
+        MessageTypeNames.Write(ref writer, TypeField, NameField, type);
         writer.Number(CodecField, (int)payload.Kind);
         writer.Number(CompressionField, payload.CompressorId);
         writer.Number(TimeoutField, milliseconds);
@@ -159,9 +161,9 @@ internal ref struct Envelope
         return TryParseSimple(source, ref envelope) ? envelope.IsValid : TryParse(source, ref envelope) && envelope.Address.Sequence == sequence;
     }
 
-    /// <summary>Whether the first field of a message is the given type number. Only numbers below 16 384 are recognised.</summary>
-    public static bool StartsWithType(ReadOnlySpan<byte> source, int type) =>
-        TryReadSmallField(ref source, TypeField, WireType.Varint, out var found) && found == type;
+    /// <summary>Whether a message begins with the given type. Only names, and numbers below 16 384, are recognised.</summary>
+    public static bool StartsWithType(ReadOnlySpan<byte> source, int type) => TryReadSmallField(ref source, TypeField, WireType.Varint, out var found)
+        && (found == MessageTypeNames.Placeholder ? ReadName(ref source) : found) == type;
 
     public static bool TryRead(ReadOnlySpan<byte> source, out Envelope envelope)
     {
@@ -174,17 +176,35 @@ internal ref struct Envelope
     /// </summary>
     private static bool TryParseSimple(ReadOnlySpan<byte> source, ref Envelope envelope)
     {
-        if (!TryReadSmallField(ref source, TypeField, WireType.Varint, out var type)
-            || !TryReadSmallField(ref source, CodecField, WireType.Varint, out var codec)
+        if (!TryReadSmallField(ref source, TypeField, WireType.Varint, out var type))
+        {
+            return false;
+        }
+
+        var name = type == MessageTypeNames.Placeholder ? ReadName(ref source) : 0;
+        if (!TryReadSmallField(ref source, CodecField, WireType.Varint, out var codec)
             || !TryReadSmallField(ref source, PayloadField, WireType.Bytes, out var length)
             || length != source.Length)
         {
             return false;
         }
 
-        (envelope._type, envelope._codec) = (type, codec);
+        (envelope._type, envelope._name, envelope._codec) = (type, name, codec);
         envelope._payload = source;
         return true;
+    }
+
+    /// <summary>Consumes the field with the number of a name, a varint of five bytes. Returns 0 if the source begins with anything else.</summary>
+    private static int ReadName(scoped ref ReadOnlySpan<byte> source)
+    {
+        const byte Key = (NameField << WireWriter.WireTypeBits) | (int)WireType.Varint, Low = 0x7F;
+        if (source is not [Key, > Low and var a, > Low and var b, > Low and var c, > Low and var d, > 0 and < 8 and var e, .. var rest])
+        {
+            return 0;
+        }
+
+        source = rest;
+        return (a & Low) | ((b & Low) << 7) | ((c & Low) << 14) | ((d & Low) << 21) | (e << 28);
     }
 
     /// <summary>Consumes a field's key, and the varint of one or two bytes after it, from the start of <paramref name="source"/>.</summary>
@@ -221,6 +241,9 @@ internal ref struct Envelope
                     break;
                 case TypeField:
                     reader.Read(ref envelope._type);
+                    break;
+                case NameField:
+                    reader.Read(ref envelope._name);
                     break;
                 case CodecField:
                     reader.Read(ref envelope._codec);

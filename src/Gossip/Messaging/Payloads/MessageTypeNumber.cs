@@ -1,3 +1,5 @@
+using Gossip.Messaging;
+
 namespace Gossip;
 
 /// <summary>The ranges of message type numbers.</summary>
@@ -12,11 +14,23 @@ public static class MessageTypeNumber
     /// <summary>The first number for applications: 128.</summary>
     public const int FirstUser = 128;
 
-    /// <summary>The highest number: 65535.</summary>
+    /// <summary>The highest number that you can choose: 65535. The numbers of <see cref="FromName"/> are higher.</summary>
     public const int Max = 65535;
 
     /// <summary>The one reserved number whose messages are the application's: they carry its publications, and its requests to topics.</summary>
     internal const int Publication = 18;
+
+    /// <summary>Gets the number that stands for a name. Messages, requests and replies can use it, but topics and streams cannot.</summary>
+    /// <param name="name">The name, which is case-sensitive. A type without a registration has its full name, or that of Orleans' <c>[Alias]</c>.</param>
+    /// <returns>A number above <see cref="Max"/>, which is the same in every process.</returns>
+    /// <exception cref="MessageTypeException">This process has used another name with the same number.</exception>
+    public static int FromName(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return MessageTypeNames.NumberOf(name);
+    }
+
+    internal static int CheckedOrNamed(int number) => number >= MessageTypeNames.First ? number : Checked(number);
 
     /// <summary>Returns the number, or throws if it is reserved or out of range.</summary>
     internal static int Checked(int number) => number is >= FirstLibrary and <= Max

@@ -4,14 +4,14 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Codecs;
+using Gossip.Messaging;
 
 namespace Gossip;
 
 /// <summary>Maps .NET types to message type numbers and codecs. All nodes of a cluster must use the same numbers. Thread-safe.</summary>
 /// <remarks>
-/// Registered types are written as MessagePack unless another codec is chosen. A node can read a message in any codec that it knows.
-/// Messages and requests need a number, because it selects their handler. Publications and the values of the store do not. With trimming or native AOT,
-/// register your own types for those too, with a <see cref="JsonTypeInfo{T}"/>.
+/// A type needs no registration: it is then known by its name (see <see cref="MessageTypeNumber.FromName"/>), and written by <see cref="DefaultCodec"/>.
+/// Register it to give it a number, another name or a codec. With trimming or native AOT, register all your types with a <see cref="JsonTypeInfo{T}"/>.
 /// </remarks>
 public sealed class MessageTypeRegistry
 {
@@ -25,7 +25,7 @@ public sealed class MessageTypeRegistry
     private readonly IMessageCodec?[] _codecs = new IMessageCodec?[MaxCodec + 1];
     private IMessageCodec _default = MessagePackCodec.Default;
     private readonly Dictionary<int, Type> _byNumber = [];
-    private readonly ConcurrentDictionary<Type, Registration> _byType = [];
+    private readonly ConcurrentDictionary<Type, TypeFormat> _byType = [];
 
     internal MessageTypeRegistry()
     {
@@ -44,9 +44,9 @@ public sealed class MessageTypeRegistry
         set
         {
             ArgumentNullException.ThrowIfNull(value);
-            foreach (var registration in _byType.Values.Where(static registration => registration.Codec is null))
+            foreach (var format in _byType.Values.Where(static format => format is { Number: not 0, Codec: null }))
             {
-                registration.Check(value);
+                format.Check(value);
             }
 
             AddCodec(value);
@@ -64,7 +64,7 @@ public sealed class MessageTypeRegistry
     {
         ArgumentNullException.ThrowIfNull(codec);
         var number = (int)codec.Kind;
-        if (number is not (>= (int)PayloadKind.Json and <= (int)PayloadKind.Protobuf or >= FirstUserCodec and <= MaxCodec))
+        if (number is not (>= (int)PayloadKind.Json and <= (int)PayloadKind.Orleans or >= FirstUserCodec and <= MaxCodec))
         {
             throw new MessageTypeException(
                 $"{number} cannot be the number of codec '{codec.Name}'. Choose one from {FirstUserCodec} to {MaxCodec}. Lower numbers are reserved.");
@@ -77,7 +77,7 @@ public sealed class MessageTypeRegistry
     /// <typeparam name="T">The type.</typeparam>
     /// <param name="number">
     /// The number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>. Applications start at
-    /// <see cref="MessageTypeNumber.FirstUser"/>.
+    /// <see cref="MessageTypeNumber.FirstUser"/>. For a name, pass the result of <see cref="MessageTypeNumber.FromName"/>.
     /// </param>
     /// <exception cref="MessageTypeException">
     /// The number is out of range, the number or type is already registered, or serializing the type would lose data. In the last case, the exception message
@@ -106,7 +106,7 @@ public sealed class MessageTypeRegistry
     /// <typeparam name="T">The type.</typeparam>
     /// <param name="number">
     /// The number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>. Applications start at
-    /// <see cref="MessageTypeNumber.FirstUser"/>.
+    /// <see cref="MessageTypeNumber.FirstUser"/>. For a name, pass the result of <see cref="MessageTypeNumber.FromName"/>.
     /// </param>
     /// <param name="contract">The contract that describes the type's properties and fields. The MessagePack and JSON codecs both use it.</param>
     /// <param name="codec">The codec for the type. It is also passed to <see cref="AddCodec"/>. Default: <see cref="DefaultCodec"/>.</param>
@@ -126,7 +126,7 @@ public sealed class MessageTypeRegistry
     /// <typeparam name="T">The type.</typeparam>
     /// <param name="number">
     /// The number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>. Applications start at
-    /// <see cref="MessageTypeNumber.FirstUser"/>.
+    /// <see cref="MessageTypeNumber.FirstUser"/>. For a name, pass the result of <see cref="MessageTypeNumber.FromName"/>.
     /// </param>
     /// <param name="codec">The codec for the type. It is also passed to <see cref="AddCodec"/>.</param>
     /// <exception cref="MessageTypeException">
@@ -148,45 +148,30 @@ public sealed class MessageTypeRegistry
         }
     }
 
-    internal int NumberOf<T>() => Find<T>().Number;
+    internal int NumberOf<T>() => Numbered<T>().Number;
 
-    internal int? NumberOrNull<T>() => _byType.TryGetValue(typeof(T), out var found) ? found.Number : null;
+    /// <summary>Gets the number that the application chose for a type. Null if the type is known by a name.</summary>
+    internal int? NumberOrNull<T>() => _byType.TryGetValue(typeof(T), out var found) ? Chosen(found) : null;
 
     internal (int Number, MessagePayload Payload) Encode<T>(T value)
     {
-        var (number, contract, codec, _) = Find<T>();
-        return (number, MessagePayload.TryFromBuiltInType(value, out var payload)
-            ? payload
-            : MessagePayload.From(value, codec ?? DefaultCodec, (JsonTypeInfo<T>?)contract));
+        var format = Numbered<T>();
+        return (format.Number, format.Encode(value));
     }
 
-    /// <summary>Encodes a value into a reusable buffer. The payload is valid only until <see cref="MessagePayload.Return"/> is called.</summary>
+    /// <inheritdoc cref="TypeFormat{T}.Borrow"/>
     internal (int Number, MessagePayload Payload) EncodePooled<T>(T value, out ArrayBufferWriter<byte>? buffer)
     {
-        var (number, contract, codec, _) = Find<T>();
-        buffer = null;
-        return (number, MessagePayload.TryFromBuiltInType(value, out var payload)
-            ? payload
-            : MessagePayload.Borrow(value, codec ?? DefaultCodec, (JsonTypeInfo<T>?)contract, out buffer));
+        var format = Numbered<T>();
+        return (format.Number, format.Borrow(value, out buffer));
     }
 
-    /// <summary>Encodes a value that is stored or published, so that its type need not be registered.</summary>
-    internal (int Number, MessagePayload Payload) EncodeValue<T>(T value) =>
-        _byType.ContainsKey(typeof(T)) ? Encode(value) : (MessageTypeNumber.Unregistered, MessagePayload.FromUnregistered(value, DefaultCodec));
+    /// <summary>Encodes a value that is stored or published. A topic selects the handlers, so the type needs no name.</summary>
+    internal (int Number, MessagePayload Payload) EncodeValue<T>(T value) => FormatOf<T>() is var format && Chosen(format) is { } number
+        ? (number, format.Encode(value))
+        : (MessageTypeNumber.Unregistered, MessagePayload.FromEncoded(value) ?? format.Encode(value));
 
-    internal T Decode<T>(in MessagePayload payload)
-    {
-        if (payload.TryReadBuiltInType<T>(out var value))
-        {
-            return value;
-        }
-
-        var isRegistered = _byType.TryGetValue(typeof(T), out var found);
-        var codec = found.Codec?.Kind == payload.Kind ? found.Codec : Codec((int)payload.Kind);
-        return codec is null
-            ? throw new PayloadException($"The payload is {payload.Kind} and cannot be read as {typeof(T)}.")
-            : payload.Read(codec, isRegistered ? (JsonTypeInfo<T>?)found.Contract : PayloadContracts.ForUnregistered<T>(codec));
-    }
+    internal T Decode<T>(in MessagePayload payload) => payload.TryReadBuiltInType<T>(out var value) ? value : FormatOf<T>().Decode(payload);
 
     /// <summary>
     /// Decodes a value from a packet buffer that will be reused, so the bytes are copied first. A struct without references cannot refer to the copy
@@ -211,21 +196,45 @@ public sealed class MessageTypeRegistry
         }
     }
 
-    /// <summary>Whether this node can read payloads encoded with a codec.</summary>
-    internal bool IsKnownCodec(int codec) => codec is (int)PayloadKind.Bytes or (int)PayloadKind.Text || Codec(codec) is not null;
+    /// <summary>Whether this node accepts payloads of a codec. A node without Orleans accepts Orleans' too, because it may forward them to a client.</summary>
+    internal bool IsKnownCodec(int codec) => (PayloadKind)codec is PayloadKind.Bytes or PayloadKind.Text or PayloadKind.Orleans || FindCodec(codec) is not null;
 
-    private Registration Find<T>() => _byType.TryGetValue(typeof(T), out var found)
+    internal IMessageCodec? FindCodec(int number) => number is >= 0 and <= MaxCodec ? Volatile.Read(ref _codecs[number]) : null;
+
+    private static int? Chosen(TypeFormat format) => format.Number is > 0 and <= MessageTypeNumber.Max and var number ? number : null;
+
+    private TypeFormat<T> FormatOf<T>() => (TypeFormat<T>)(_byType.TryGetValue(typeof(T), out var found)
         ? found
-        : throw new MessageTypeException($"{typeof(T)} is not registered. Give it a number with Register<{typeof(T).Name}>(number) on every node.");
+        : _byType.GetOrAdd(typeof(T), new TypeFormat<T>(this, isRegistered: false, registered: null, codec: null)));
 
-    private IMessageCodec? Codec(int number) => number is >= 0 and <= MaxCodec ? Volatile.Read(ref _codecs[number]) : null;
+    private TypeFormat<T> Numbered<T>() => FormatOf<T>() is { Number: not 0 } format ? format : AddByName<T>();
+
+    private TypeFormat<T> AddByName<T>()
+    {
+        if (typeof(T) == typeof(MessagePayload))
+        {
+            throw new MessageTypeException("A MessagePayload has no type of its own. Use the overload that takes a type number.");
+        }
+
+        FormatOf<T>().Check(DefaultCodec);
+        lock (_gate)
+        {
+            var format = FormatOf<T>();
+            if (format.Number == 0)
+            {
+                format.Number = MessageTypeNames.NumberOf(MessageTypeNames.Of(typeof(T)));
+                _byNumber.TryAdd(format.Number, typeof(T)); // two versions of a type can have one name
+            }
+
+            return format;
+        }
+    }
 
     private void Add<T>(int number, JsonTypeInfo<T>? contract, IMessageCodec? codec)
     {
-        MessageTypeNumber.Checked(number);
         var type = typeof(T);
-        var registration = new Registration(number, contract, codec, candidate => Check(candidate, contract));
-        registration.Check(codec ?? DefaultCodec);
+        var format = new TypeFormat<T>(this, isRegistered: true, contract, codec) { Number = MessageTypeNumber.CheckedOrNamed(number) };
+        format.Check(codec ?? DefaultCodec);
         lock (_gate)
         {
             if (_byNumber.TryGetValue(number, out var existingType))
@@ -233,9 +242,10 @@ public sealed class MessageTypeRegistry
                 throw new MessageTypeException($"Number {number} is already registered for {existingType}. Choose another number for {type}.");
             }
 
-            if (_byType.TryGetValue(type, out var existing))
+            if (_byType.TryGetValue(type, out var existing) && existing.Number != 0)
             {
-                throw new MessageTypeException($"{type} is already registered with number {existing.Number}. Register each type once.");
+                throw new MessageTypeException(
+                    $"{type} is already message type {MessageTypeNames.Describe(existing.Number)}. Register each type once, before its first use.");
             }
 
             if (codec is not null)
@@ -243,27 +253,8 @@ public sealed class MessageTypeRegistry
                 AddCodec(codec);
             }
 
-            _byType[type] = registration;
+            _byType[type] = format;
             _byNumber.Add(number, type);
         }
     }
-
-    private static void Check<T>(IMessageCodec codec, JsonTypeInfo<T>? contract)
-    {
-        if (MessagePayload.IsBuiltInType<T>())
-        {
-            return;
-        }
-
-        try
-        {
-            codec.Check(contract);
-        }
-        catch (PayloadException e)
-        {
-            throw new MessageTypeException($"{typeof(T)} cannot be registered with codec '{codec.Name}'. {e.Message}", e);
-        }
-    }
-
-    private readonly record struct Registration(int Number, JsonTypeInfo? Contract, IMessageCodec? Codec, Action<IMessageCodec> Check);
 }

@@ -21,7 +21,7 @@ public abstract class MessageReply
     public IReadOnlyDictionary<string, string> Headers { get; }
 
     /// <summary>Creates a reply for a handler to return.</summary>
-    /// <typeparam name="T">The type that the requester sees. It must be registered, unless it is text, bytes or a JSON element.</typeparam>
+    /// <typeparam name="T">The type that the requester sees.</typeparam>
     /// <param name="value">The content. It is encoded after the handler returns.</param>
     /// <param name="headers">Headers for the requester, which are copied. At most 32, with a total of at most 4096 bytes of UTF-8.</param>
     /// <exception cref="MessageTooLargeException">The headers exceed their limits.</exception>
@@ -30,20 +30,20 @@ public abstract class MessageReply
 
     /// <summary>Reads the reply as the type that is expected.</summary>
     /// <remarks>A reply without a type (see <see cref="MessagePayload.ReplyType"/>) is read as <typeparamref name="T"/> without a check.</remarks>
-    /// <typeparam name="T">The type. It must be registered, unless it is text, bytes or a JSON element.</typeparam>
+    /// <typeparam name="T">The type.</typeparam>
     /// <exception cref="PayloadException">The reply has another type, or its content cannot be read. The message names both types.</exception>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
+    /// <exception cref="MessageTypeException">The type cannot be serialized.</exception>
     public abstract T Read<T>();
 
     /// <summary>Reads the reply if it has a certain type.</summary>
-    /// <typeparam name="T">The type. It must be registered, unless it is text, bytes or a JSON element.</typeparam>
+    /// <typeparam name="T">The type.</typeparam>
     /// <param name="value">The content, if the result is true.</param>
     /// <returns>
     /// Whether the reply has that type. An object that arrived without a type (see <see cref="MessagePayload.ReplyType"/>) matches no registered type. Only
     /// <see cref="Read{T}"/> reads it.
     /// </returns>
     /// <exception cref="PayloadException">The reply has that type, but its content cannot be read.</exception>
-    /// <exception cref="MessageTypeException">The type is not registered.</exception>
+    /// <exception cref="MessageTypeException">The type cannot be serialized.</exception>
     public bool TryRead<T>([MaybeNullWhen(false)] out T value)
     {
         var isOfType = Is<T>();

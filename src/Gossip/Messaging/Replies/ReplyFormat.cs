@@ -1,15 +1,19 @@
+using MessagePack;
+
 namespace Gossip.Messaging;
 
 /// <summary>Writes replies with the number of their type, and refuses to read a reply that has the number of another type.</summary>
-/// <param name="types">The registry. The constructor throws a <see cref="MessageTypeException"/> if it lacks a type that needs a number.</param>
+/// <param name="types">The registry. The constructor throws a <see cref="MessageTypeException"/> if it cannot write the type.</param>
 internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
 {
     // Text, bytes and JSON elements need no number, because the kind of the payload identifies them.
     private readonly int? _number =
         typeof(T) == typeof(MessageReply) || MessagePayload.IsBuiltInType<T>() ? types.NumberOrNull<T>() : types.NumberOf<T>();
 
+    /// <summary>Null has no type, and is MessagePack's nil with every codec.</summary>
     public MessagePayload Encode(T value) =>
-        value is MessageReply reply ? reply.Encode(types)
+        value is null ? MessagePayload.FromValue(null).AsReply(MessageTypeNumber.Unregistered, headers: null)
+        : value is MessageReply reply ? reply.Encode(types)
         : (_number is null ? types.EncodeValue(value) : types.Encode(value)).Payload.AsReply(_number ?? MessageTypeNumber.Unregistered, headers: null);
 
     /// <summary>Whether a reply is known to be a <typeparamref name="T"/>.</summary>
@@ -17,9 +21,13 @@ internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
 
     public T Decode(in MessagePayload reply) =>
         typeof(T) == typeof(MessageReply) ? (T)(object)MessageReply.Of(reply, types)
+        : reply is { Kind: PayloadKind.MessagePack, ReplyType: MessageTypeNumber.Unregistered, Encoded.Span: [MessagePackCode.Nil] } ? Null()
         : reply.ReplyType is not { } actual || Matches(reply) ? types.Decode<T>(reply)
         : throw new PayloadException(
             $"The reply is {types.Find(actual)?.ToString() ?? "of a type that this node has not registered"} (message type {actual}), but {typeof(T)}"
-            + $"{(_number is null ? "" : $" (message type {_number})")} was expected. Register each type with the same number on all nodes. "
+            + $"{(_number is null ? "" : $" (message type {_number})")} was expected. Give each type the same name or number on all nodes. "
             + $"If the handler answers with several types, request a {nameof(MessageReply)}.");
+
+    private static T Null() =>
+        default(T) is null ? default! : throw new PayloadException($"The handler answered null, but {typeof(T)} was expected. Request a nullable type.");
 }

@@ -9,7 +9,8 @@ public static class ReplyPayloadExtensions
     /// <param name="reply">The reply.</param>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <exception cref="MessageTypeException">The number is out of range.</exception>
-    public static MessagePayload WithReplyType(this MessagePayload reply, int type) => reply.AsReply(MessageTypeNumber.Checked(type), reply.ReplyHeaders);
+    public static MessagePayload WithReplyType(this MessagePayload reply, int type) =>
+        reply.AsReply(MessageTypeNumber.CheckedOrNamed(type), reply.ReplyHeaders);
 
     /// <summary>Creates a copy of a reply with other <see cref="MessagePayload.ReplyHeaders"/>. The bytes are not copied.</summary>
     /// <param name="reply">The reply.</param>

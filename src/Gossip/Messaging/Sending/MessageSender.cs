@@ -27,6 +27,9 @@ internal sealed class MessageSender(
     /// <summary>Gets the recipients of a target. A tag or filter is evaluated once for each view.</summary>
     public ImmutableArray<Target.Recipient> Resolve(Target target) => target.Resolve(host, _targets);
 
+    /// <summary>Whether a target without recipients matches this node.</summary>
+    public bool SkipsSender(Target target) => !Resolve(target.IncludingSelf()).IsEmpty;
+
     /// <summary>Sends a message. Bad input throws at once, not through the returned task.</summary>
     public ValueTask<SendResult> SendAsync(
         Target target, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
@@ -37,7 +40,7 @@ internal sealed class MessageSender(
         {
             var view = host.View;
             return id == view.Local.Id
-                ? new(SendResult.Empty)
+                ? new(SendResult.WithoutSender)
                 : SendAsync(Target.Recipient.Of(view, id).ResolveClient(host.Clients), type, payload, options, cancellationToken);
         }
 
@@ -48,15 +51,15 @@ internal sealed class MessageSender(
         }
 
         var recipients = Resolve(target);
-        if (target.MayIncludeSender && recipients.Any(static recipient => recipient.IsLocal))
-        {
-            return SendAlsoHereAsync(recipients, type, payload, options, cancellationToken);
-        }
-
-        return ReferenceEquals(target, Target.All) && !recipients.IsEmpty
-            ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
-            : SendAsync(recipients, type, payload, options, cancellationToken);
+        return recipients.IsEmpty ? new(SkipsSender(target) ? SendResult.WithoutSender : SendResult.Empty)
+            : target.MayIncludeSender && recipients.Any(static recipient => recipient.IsLocal)
+                ? SendAlsoHereAsync(target, recipients, type, payload, options, cancellationToken)
+                : SendToOthersAsync(target, recipients, type, payload, options, cancellationToken);
     }
+
+    private ValueTask<SendResult> SendToOthersAsync(
+        Target target, ImmutableArray<Target.Recipient> others, int type, in MessagePayload payload, SendOptions options, CancellationToken token) =>
+        target.IsAll && !others.IsEmpty ? BroadcastAsync(others, type, payload, options, token) : SendAsync(others, type, payload, options, token);
 
     /// <summary>
     /// Sends a checked message to recipients, and compresses it once for all. Unless the payload is too large for one frame, the message is queued when this
@@ -254,11 +257,12 @@ internal sealed class MessageSender(
     }
 
     private async ValueTask<SendResult> SendAlsoHereAsync(
-        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+        Target target, ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var mode = options.Delivery == Delivery.Reliable ? MessageMode.Reliable : MessageMode.BestEffort;
         var here = own.DeliverAsync(mode, type, payload, options.Headers, options.Timeout, cancellationToken);
-        var others = await SendAsync(recipients.RemoveAll(static one => one.IsLocal), type, payload, options, cancellationToken).ConfigureAwait(false);
+        var others = await SendToOthersAsync(target, recipients.RemoveAll(static one => one.IsLocal), type, payload, options, cancellationToken)
+            .ConfigureAwait(false);
         var position = recipients.TakeWhile(static one => !one.IsLocal).Count();
         return new SendResult(others.Targets.InsertRange(position, (await here.ConfigureAwait(false)).ToResult(host.Self).Targets));
     }

@@ -41,13 +41,13 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
 
     /// <summary>
     /// Queues a message without waiting. Returns false when the queue is full. Returns null when the message must go through <c>SendAsync</c>, because of
-    /// middleware, tracing, its size or its target, or because the metrics take it as a sample.
+    /// middleware, tracing, the caller's context, its size or its target, or because the metrics take it as a sample.
     /// </summary>
     public bool? TryPostDirect(NodeId to, int type, in MessagePayload payload)
     {
         messaging.ThrowIfStopping();
         var series = _instruments.Find(MessageOperation.Send, type, topic: null);
-        var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true };
+        var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true } || messaging.Hosted.CaptureContext(type).HasValue;
         var isPosted = _sender.TryPost(to, type, payload, PostOptions, isObserved);
         if (isPosted == true)
         {
@@ -75,7 +75,9 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
         messaging.ThrowIfStopping();
         return !target.SingleNodeId.IsNone ? target
             : _sender.Resolve(Target.Random(target)) is [{ Instance.Id.IsNone: false } chosen] ? chosen.ToTarget()
-            : throw new MemberUnreachableException("No other member matches the target of the request. Check the members' tags and states.");
+            : throw new MemberUnreachableException(_sender.SkipsSender(target)
+                ? $"No other member matches the target of the request: {SendResult.OnlySender}."
+                : "No other member matches the target of the request. Check the members' tags and states.");
     }
 
     public async IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(
@@ -88,7 +90,7 @@ internal sealed class OutboundCalls(INodeContext host, MessagingService messagin
     {
         messaging.ThrowIfStopping();
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var requests = target.Select(host).Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
+        var requests = _sender.Resolve(target).Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
         try
         {
             await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))

@@ -15,6 +15,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly MessagingInstruments _instruments = messaging.Instruments;
     private readonly OutboundPipeline _middleware = messaging.Outbound;
     private readonly TimeProvider _time = messaging.Time;
+    private readonly HostedMessages _hosted = messaging.Hosted;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
@@ -83,8 +84,8 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         async ValueTask<OutboundResult> SendChangedAsync(OutboundMessage message, CancellationToken token)
         {
             var topic = call.Topic is null ? null : message.Topic ?? call.Topic;
-            var changed = new OutboundCall<TOptions>(
-                message.Target, topic, MessageTypeNumber.Checked(message.Type), message.Payload, Apply(call.Options, message));
+            var type = topic is null ? MessageTypeNumber.CheckedOrNamed(message.Type) : MessageTypeNumber.Checked(message.Type);
+            var changed = new OutboundCall<TOptions>(message.Target, topic, type, message.Payload, Apply(call.Options, message));
             return Wrap(await SendAsync(changed, token).ConfigureAwait(false));
         }
     }
@@ -93,7 +94,9 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     {
         try
         {
-            return GossipTracing.HasListeners ? TraceAsync(call, cancellationToken) : Start(call, cancellationToken);
+            return _hosted.CaptureContext(call.Type) is { } context
+                ? StartTracedAsync(AddContext(call, context), cancellationToken)
+                : StartTracedAsync(call, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -104,6 +107,15 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
             return ValueTask.FromException<TResult>(e);
         }
     }
+
+    private OutboundCall<TOptions> AddContext(in OutboundCall<TOptions> call, KeyValuePair<string, string> context)
+    {
+        var message = Describe(call);
+        return call with { Options = Apply(call.Options, message with { Headers = _hosted.AddContext(message.Headers, context) }) };
+    }
+
+    private ValueTask<TResult> StartTracedAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken) =>
+        GossipTracing.HasListeners ? TraceAsync(call, cancellationToken) : Start(call, cancellationToken);
 
     private async ValueTask<TResult> TraceAsync(OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Gossip.Primitives;
 
 namespace Gossip;
@@ -44,6 +45,8 @@ public readonly record struct TargetResult(NodeInstance Target, SendOutcome Outc
 /// <summary>The outcomes of a message at all its targets. Immutable, and possibly shared by messages with equal outcomes.</summary>
 public sealed class SendResult
 {
+    internal const string OnlySender = "only the sender does. To reach it too, call IncludingSelf() on the target";
+
     /// <summary>Creates a result from the outcome at each target.</summary>
     public SendResult(params ImmutableArray<TargetResult> targets) =>
         (Targets, Succeeded) = (targets.IsDefault ? [] : targets, !targets.IsDefaultOrEmpty && targets.All(static target => target.Succeeded));
@@ -54,6 +57,10 @@ public sealed class SendResult
     /// <summary>Whether the message had no target, so that nothing was sent.</summary>
     public bool IsEmpty => Targets.IsEmpty;
 
+    /// <summary>Whether the result is empty only because a target leaves out the sender. <see cref="Target.IncludingSelf"/> would have reached it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SkippedSender { get; init; }
+
     /// <summary>
     /// Whether the message succeeded at every target. False if there was no target, whereas <c>PublishResult.Succeeded</c> is true without a subscriber.
     /// </summary>
@@ -62,9 +69,13 @@ public sealed class SendResult
     /// <summary>Formats the outcome at each target, for people and logs.</summary>
     /// <returns>For example <c>362a2e4f@4833: Handled, 9a1b22c0@4911: NoHandler (no handler for message type 200)</c>.</returns>
     public override string ToString() =>
-        IsEmpty ? "no target" : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
+        SkippedSender ? $"no target, because no other member matches: {OnlySender}"
+        : IsEmpty ? "no target"
+        : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
 
     internal static SendResult Empty { get; } = new([]);
+
+    internal static SendResult WithoutSender { get; } = new([]) { SkippedSender = true };
 
     internal static string Describe(NodeInstance target, SendOutcome outcome, string? error) =>
         error is null ? $"{target}: {outcome}" : $"{target}: {outcome} ({UntrustedText.Clean(error)})";

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// A target that chooses one recipient for each message. It ignores recipients that are dead, have left or are not members. It chooses a suspected or
-/// leaving member only if no alive member is available.
+/// leaving member only if no alive member is available, and among those it prefers one whose host runs handlers.
 /// </summary>
 internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 {
@@ -25,10 +25,13 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 
     internal override IEnumerable<Recipient> Select(ClusterView view) => Choose([.. among.Select(view)]);
 
+    private protected override Target AddSender() => new OneOf(among.IncludingSelf(), choose);
+
     private ImmutableArray<Recipient> Choose(ImmutableArray<Recipient> all)
     {
         var alive = all.RemoveAll(static recipient => recipient.Member is not { State: MemberState.Alive }); // usually the same array
-        var candidates = alive.IsEmpty ? all.RemoveAll(static recipient => recipient.Member is not { IsPresent: true }) : alive;
+        var serving = alive.RemoveAll(static recipient => recipient.Member!.Metadata.ContainsKey(IMessageHost.PausedKey));
+        var candidates = !serving.IsEmpty ? serving : !alive.IsEmpty ? alive : all.RemoveAll(static recipient => recipient.Member is not { IsPresent: true });
         return candidates.IsEmpty ? [] : [candidates[choose((ulong)Interlocked.Increment(ref _calls), candidates.Length)]];
     }
 }

@@ -9,11 +9,13 @@ namespace Gossip;
 
 /// <summary>
 /// Selects the recipients of a message. A target is evaluated for each message against the members that are present at that time: alive, suspected or
-/// leaving (<see cref="ClusterMember.IsPresent"/>). The sender itself is never a recipient, except as the <see cref="Owner"/> of a key.
-/// A target can be kept and reused.
+/// leaving (<see cref="ClusterMember.IsPresent"/>). The sender itself is a recipient only with <see cref="IncludingSelf"/>, or as the
+/// <see cref="Owner"/> of a key. A target can be kept and reused.
 /// </summary>
 public abstract class Target
 {
+    private Target? _withSender;
+
     private protected Target()
     {
     }
@@ -98,7 +100,7 @@ public abstract class Target
     /// Creates a target that picks one random member of another target for each message. Combine it with <see cref="Tag"/> to spread work over all
     /// members with a tag.
     /// </summary>
-    /// <remarks>A suspected or leaving member is picked only if no alive member is available.</remarks>
+    /// <remarks>A suspected or leaving member, or a silo that starts or stops, is picked only if no other is available.</remarks>
     /// <param name="among">The members to choose from.</param>
     /// <returns>The target. If there is no member to pick, a send returns an empty result.</returns>
     public static Target Random(Target among)
@@ -157,6 +159,16 @@ public abstract class Target
     [Obsolete("Use RoundRobin.")]
     public static Target NextOne(Target among) => RoundRobin(among);
 
+    /// <summary>
+    /// Gets a target that also selects the sender, if the sender matches. Use it in grains and in other code that can run on any node, so that the result does
+    /// not depend on where it runs. The sender's own handler gets a copy of the message, as if from another node.
+    /// </summary>
+    /// <example><c>Target.Tag("web").IncludingSelf()</c>, or <c>Target.Random(Target.Tag("web").IncludingSelf())</c> for any one</example>
+    /// <returns>The target. A client is no member, so no tag or filter selects it.</returns>
+    public Target IncludingSelf() => MayIncludeSender ? this : _withSender ??= AddSender();
+
+    internal bool IsAll => this == All || this is WithSender { IsOfAll: true };
+
     internal bool IsSingleNode => this is SingleNode;
 
     internal virtual bool MayIncludeSender => false;
@@ -170,8 +182,10 @@ public abstract class Target
     /// <summary>Gets the same as <see cref="Select(INodeContext)"/>. A target that depends only on the view keeps the result in the cache.</summary>
     internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) => [.. Select(host)];
 
-    /// <summary>Gets the recipients. Except for the owners of a key, they are ordered by node id, and exclude this node.</summary>
+    /// <summary>Gets the recipients. Except for the owners of a key, they are ordered by node id.</summary>
     internal abstract IEnumerable<Recipient> Select(ClusterView view);
+
+    private protected virtual Target AddSender() => this;
 
     /// <summary>A recipient. <paramref name="Member"/> is null when the node is unknown, or is a client that is connected to this node.</summary>
     internal readonly record struct Recipient(NodeInstance Instance, ClusterMember? Member, bool IsClient = false)
@@ -210,7 +224,7 @@ public abstract class Target
             Member is null && clients.Find(Instance.Id) is { } client ? new Recipient(client, null, IsClient: true) : this;
     }
 
-    /// <summary>This node, when it was chosen as an owner. A target with this node's id selects nothing.</summary>
+    /// <summary>This node, when a target has chosen it. A target with this node's id selects nothing.</summary>
     internal sealed class SenderItself : Target
     {
         internal override bool MayIncludeSender => true;
@@ -236,13 +250,15 @@ public abstract class Target
         internal override NodeId SingleNodeId => id;
 
         internal override IEnumerable<Recipient> Select(ClusterView view) => id == view.Local.Id ? [] : [Recipient.Of(view, id)];
+
+        private protected override Target AddSender() => new NodeList([id], withSender: true);
     }
 
     /// <summary>Selects the present members that meet a condition.</summary>
     private abstract class Members : Target
     {
         /// <summary>Equal for targets that select the same members.</summary>
-        protected virtual object Key => this;
+        public virtual object Key => this;
 
         internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache)
         {
@@ -261,35 +277,56 @@ public abstract class Target
         {
             foreach (var member in view.Members)
             {
-                if (member.IsPresent && member.Id != view.Local.Id && Includes(member))
+                if (member.IsPresent && (MayIncludeSender || member.Id != view.Local.Id) && Includes(member))
                 {
                     yield return new Recipient(member);
                 }
             }
         }
 
-        protected abstract bool Includes(ClusterMember member);
+        public abstract bool Includes(ClusterMember member);
+
+        private protected override Target AddSender() => new WithSender(this);
+    }
+
+    private sealed class WithSender(Members others) : Members
+    {
+        public bool IsOfAll => others == All;
+
+        public override object Key { get; } = ValueTuple.Create(others.Key);
+
+        internal override bool MayIncludeSender => true;
+
+        public override bool Includes(ClusterMember member) => others.Includes(member);
+
+        // A client is in its own view, and may have the members' tags because it shares their configuration.
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) =>
+            host.SpreadsFacts ? base.Resolve(host, cache) : others.Resolve(host, cache);
     }
 
     private sealed class Tagged(string tag) : Members
     {
-        protected override object Key => tag; // programs often create this target anew for each message
+        public override object Key => tag; // programs often create this target anew for each message
 
-        protected override bool Includes(ClusterMember member) => member.HasTag(tag);
+        public override bool Includes(ClusterMember member) => member.HasTag(tag);
     }
 
     private sealed class Filtered(Func<ClusterMember, bool> condition) : Members
     {
-        protected override bool Includes(ClusterMember member) => condition(member);
+        public override bool Includes(ClusterMember member) => condition(member);
     }
 
-    private sealed class NodeList(ImmutableSortedSet<NodeId> ids) : Target
+    private sealed class NodeList(ImmutableSortedSet<NodeId> ids, bool withSender = false) : Target
     {
+        internal override bool MayIncludeSender => withSender;
+
+        private protected override Target AddSender() => new NodeList(ids, withSender: true);
+
         internal override IEnumerable<Recipient> Select(ClusterView view)
         {
             foreach (var id in ids)
             {
-                if (id != view.Local.Id)
+                if (withSender || id != view.Local.Id)
                 {
                     yield return Recipient.Of(view, id);
                 }

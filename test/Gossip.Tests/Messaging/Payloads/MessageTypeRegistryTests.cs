@@ -83,7 +83,7 @@ public class MessageTypeRegistryTests
         types.Register(200, TestJson.Default.Order);
         Assert.Contains("another number", Assert.Throws<MessageTypeException>(() => types.Register(200, TestJson.Default.Receipt)).Message);
         Assert.Contains("once", Assert.Throws<MessageTypeException>(() => types.Register(201, TestJson.Default.Order)).Message);
-        Assert.Contains("is not registered", Assert.Throws<MessageTypeException>(() => types.Encode(new Receipt(1, 1))).Message);
+        Assert.Contains("type number", Assert.Throws<MessageTypeException>(() => types.Encode(MessagePayload.Empty)).Message);
         foreach (var number in new[] { -1, 0, 63, 65536 })
         {
             Assert.Contains("128", Assert.Throws<MessageTypeException>(() => types.Register(number, TestJson.Default.Receipt)).Message);

@@ -76,7 +76,7 @@ public sealed class MessageReplyTests
             1 => MessageReply.From(new Receipt(1, 2), Headers),
             2 => MessageReply.From(order),
             3 => MessageReply.From("sold out"),
-            _ => MessageReply.From(Guid.Empty),
+            _ => MessageReply.From(new Stack<int>()),
         }));
 
         var first = await AskAsync<MessageReply>(1);
@@ -85,7 +85,7 @@ public sealed class MessageReplyTests
         Assert.Equal(new Receipt(1, 2), receipt);
         Assert.Equal(Headers, first.Headers);
         Assert.Throws<PayloadException>(first.Read<Order>);
-        Assert.Throws<MessageTypeException>(() => first.TryRead<Guid>(out _));
+        Assert.Throws<MessageTypeException>(() => first.TryRead<Stack<int>>(out _));
 
         Assert.True((await AskAsync<MessageReply>(2)).TryRead<Order>(out _));
         Assert.True((await AskAsync<MessageReply>(3)).TryRead<string>(out _));

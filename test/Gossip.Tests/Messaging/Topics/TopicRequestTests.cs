@@ -279,7 +279,7 @@ public sealed class TopicRequestTests : IAsyncLifetime
         await Assert.ThrowsAsync<TopicException>(() => topics.RequestAsync<string, string>("prices.*", "?", Token));
         await Assert.ThrowsAsync<TopicException>(() => topics.RequestAsync<string, string>(new string('x', 248), "?", Token));
         await Assert.ThrowsAsync<TopicException>(() => AnswerAsync("a", string.Join('.', Enumerable.Repeat("x", 32))));
-        await Assert.ThrowsAsync<MessageTypeException>(() => topics.RequestAsync<string, Guid>("prices.tea", "?", Token));
+        await Assert.ThrowsAsync<MessageTypeException>(() => topics.RequestAsync<string, Stack<int>>("prices.tea", "?", Token));
         await Assert.ThrowsAsync<MessageTypeException>(() => topics.RequestAsync("prices.tea", 1, MessagePayload.Empty, Token));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Ask("a", new RequestOptions { Timeout = TimeSpan.Zero }));
         await AnswerAsync("b", new string('x', 247));

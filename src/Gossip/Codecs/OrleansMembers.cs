@@ -1,0 +1,51 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Gossip.Codecs;
+
+/// <summary>Compares a JSON contract with the members that Orleans serializes. Orleans' attributes are found by name, since few nodes have Orleans.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Members that were removed by trimming cannot be lost.")]
+internal static class OrleansMembers
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <summary>Whether a type or one of its bases has <c>[GenerateSerializer]</c>. False with native AOT, which lacks the IL for the comparison.</summary>
+    public static bool IsOrleansType(Type? type) => type is not null && RuntimeFeature.IsDynamicCodeSupported
+        && (Has(type, "Orleans.GenerateSerializerAttribute") || IsOrleansType(type.BaseType));
+
+    /// <summary>Whether a contract is known to write and read each member with <c>[Id]</c>.</summary>
+    public static bool AreCarried(JsonTypeInfo info) => Of(info).All(member => info.Properties.Any(property => Carries(property, member)));
+
+    /// <summary>
+    /// Describes a member with <c>[Id]</c> that the contract is known to lose, or returns null. A member that the user has marked with <c>[JsonIgnore]</c>, or
+    /// from which a property with a setter is computed, is neither known to be lost nor to be carried.
+    /// </summary>
+    public static string? FindLoss(JsonTypeInfo info) =>
+        Of(info).FirstOrDefault(member => !info.Properties.Any(property => (property.Get is null || IsRead(property)) && Uses(property, member))) is { } lost
+            ? $"{info.Type.Name}.{lost.Name} has [Id] and would be lost, because only Orleans' serializer writes it. Expose it as a public property, or "
+                + "pass the object to a silo's or an Orleans client's node, with the default codec, inside types that all have [GenerateSerializer]."
+            : null;
+
+    private static IEnumerable<MemberInfo> Of(JsonTypeInfo info)
+    {
+        for (var type = info.Type; IsOrleansType(type); type = type.BaseType)
+        {
+            foreach (var member in type!.GetMembers(Declared).Where(static member => Has(member, "Orleans.IdAttribute")))
+            {
+                yield return member;
+            }
+        }
+    }
+
+    private static bool Carries(JsonPropertyInfo property, MemberInfo member) => property.Get is not null && IsRead(property) && Uses(property, member)
+        && (member is not FieldInfo field || property.PropertyType.IsAssignableFrom(field.FieldType));
+
+    private static bool IsRead(JsonPropertyInfo property) => property.Set is not null || property.AssociatedParameter is not null;
+
+    private static bool Uses(JsonPropertyInfo property, MemberInfo member) => property.AttributeProvider is MemberInfo written
+        && (written.Name == member.Name || (written is PropertyInfo { GetMethod: { } getter } && member is FieldInfo field && LostField.Reads(getter, field)));
+
+    private static bool Has(MemberInfo member, string attribute) => member.CustomAttributes.Any(found => found.AttributeType.FullName == attribute);
+}

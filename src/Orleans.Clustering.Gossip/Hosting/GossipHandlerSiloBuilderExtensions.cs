@@ -1,0 +1,43 @@
+using Gossip;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Orleans.Hosting;
+
+/// <summary>Adds handlers of gossip messages to a silo. They can call grains, and see the sender's <see cref="RequestContext"/>.</summary>
+public static class GossipHandlerSiloBuilderExtensions
+{
+    /// <summary>Handles the messages of a type while the silo is active. Each gets a <typeparamref name="THandler"/> in its own service scope.</summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="options">The concurrency and ordering. By default, many calls run at the same time, in no particular order.</param>
+    /// <returns>The silo builder.</returns>
+    public static ISiloBuilder AddGossipHandler<TMessage, THandler>(this ISiloBuilder builder, HandlerOptions? options = null)
+        where THandler : class, IMessageHandler<TMessage> =>
+        builder.ConfigureServices(services => services.AddGossipHandler<TMessage, THandler>(options));
+
+    /// <summary>Answers the requests of a type while the silo is active. Each gets a <typeparamref name="THandler"/> in its own service scope.</summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="options">The concurrency and ordering. By default, many calls run at the same time, in no particular order.</param>
+    /// <returns>The silo builder.</returns>
+    public static ISiloBuilder AddGossipRequestHandler<TRequest, TReply, THandler>(this ISiloBuilder builder, HandlerOptions? options = null)
+        where THandler : class, IRequestHandler<TRequest, TReply> =>
+        builder.ConfigureServices(services => services.AddGossipRequestHandler<TRequest, TReply, THandler>(options));
+
+    /// <summary>Handles the publications to topics while the silo is active. Each gets a <typeparamref name="THandler"/> in its own service scope.</summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="pattern">The topics, such as <c>orders.*.created</c>.</param>
+    /// <param name="options">The options of the subscription.</param>
+    /// <returns>The silo builder.</returns>
+    public static ISiloBuilder AddGossipSubscriber<TMessage, THandler>(this ISiloBuilder builder, string pattern, SubscribeOptions? options = null)
+        where THandler : class, IMessageHandler<TMessage> =>
+        builder.ConfigureServices(services => services.AddGossipSubscriber<TMessage, THandler>(pattern, options));
+
+    /// <summary>Answers the requests to topics while the silo is active. Each gets a <typeparamref name="THandler"/> in its own service scope.</summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="pattern">The topics, such as <c>orders.*.created</c>.</param>
+    /// <param name="options">The options of the subscription.</param>
+    /// <returns>The silo builder.</returns>
+    public static ISiloBuilder AddGossipRequestSubscriber<TRequest, TReply, THandler>(
+        this ISiloBuilder builder, string pattern, SubscribeOptions? options = null)
+        where THandler : class, IRequestHandler<TRequest, TReply> =>
+        builder.ConfigureServices(services => services.AddGossipRequestSubscriber<TRequest, TReply, THandler>(pattern, options));
+}

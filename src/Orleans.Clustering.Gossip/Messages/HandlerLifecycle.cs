@@ -1,0 +1,57 @@
+using Gossip;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Opens the application's handlers when the silo or client has become active, and closes them before it stops being so.</summary>
+internal sealed partial class HandlerLifecycle(
+    GossipNode node, OrleansMessageHost handlers, IOptions<GossipClusteringOptions> options, ILogger<HandlerLifecycle> logger)
+    : ILifecycleParticipant<ISiloLifecycle>, ILifecycleParticipant<IClusterClientLifecycle>
+{
+    public void Participate(ISiloLifecycle lifecycle) => Subscribe(lifecycle);
+
+    public void Participate(IClusterClientLifecycle lifecycle) => Subscribe(lifecycle);
+
+    private void Subscribe(ILifecycleObservable lifecycle)
+    {
+        lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.Active, OpenAsync, CloseAsync);
+
+        // A start that fails never reaches that stage, and the node's stop would wait for the messages that wait for it.
+        lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.RuntimeInitialize, static _ => Task.CompletedTask, token =>
+        {
+            _ = handlers.CloseAsync();
+            return Task.CompletedTask;
+        });
+    }
+
+    private Task OpenAsync(CancellationToken cancellationToken)
+    {
+        handlers.Open(node);
+        return AnnounceAsync(static update => update.Delete(IMessageHost.PausedKey), cancellationToken);
+    }
+
+    private async Task CloseAsync(CancellationToken cancellationToken)
+    {
+        await AnnounceAsync(static update => update.Set(IMessageHost.PausedKey, "stopping"), cancellationToken).ConfigureAwait(false);
+
+        // Half the time, because a handler may wait for its token, and the node waits again before it cancels that.
+        await handlers.CloseAsync().WaitAsync(options.Value.StopTimeout / 2, node.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task AnnounceAsync(Action<NodeUpdate> change, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await (options.Value.Client ? Task.CompletedTask : node.UpdateAsync(change, cancellationToken)).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GossipException or OperationCanceledException)
+        {
+            LogUnannounced(e);
+        }
+    }
+
+    [LoggerMessage(EventId = 31, Level = LogLevel.Debug, Message = "Could not tell the other members whether this silo handles messages.")]
+    private partial void LogUnannounced(Exception error);
+}
