@@ -8,6 +8,9 @@ internal static class Build
     /// <summary>The root folder of the repository.</summary>
     public static string Checkout { get; } = Read(nameof(Checkout));
 
+    /// <summary>The assembly of the SDK's compiler server.</summary>
+    public static string CompilerServer { get; } = Read(nameof(CompilerServer));
+
     /// <summary>The version of Microsoft.Orleans.* that the provider is built with, and asks for.</summary>
     public static string OldestOrleansVersion { get; } = Read(nameof(OldestOrleansVersion));
 

@@ -12,6 +12,7 @@ public sealed class Workshop : IDisposable
 
     private readonly string _root = Directory.CreateTempSubdirectory("gossip-packages-").FullName;
     private readonly Lazy<Task> _packing;
+    private readonly string _compiler = $"gossip-{Guid.NewGuid():N}";
     private int _folders;
 
     /// <summary>The folder with the packages of this checkout.</summary>
@@ -27,6 +28,11 @@ public sealed class Workshop : IDisposable
 
     public void Dispose()
     {
+        using (var shutdown = Process.Start("dotnet", ["exec", Build.CompilerServer, "-shutdown", $"-pipename:{_compiler}"]))
+        {
+            shutdown.WaitForExit();
+        }
+
         // Git makes its objects read-only, and Windows refuses to delete such files.
         foreach (var file in new DirectoryInfo(_root).EnumerateFiles("*", SearchOption.AllDirectories).Where(static file => OperatingSystem.IsWindows() && file.IsReadOnly))
         {
@@ -64,7 +70,7 @@ public sealed class Workshop : IDisposable
         await RunAsync(Sdk(Build.Checkout, ["pack", "Orleans.Gossip.sln", "-c", "Release", "-o", packages]), isPatient: true);
     }
 
-    private static ProcessStartInfo Sdk(string folder, string[] arguments)
+    private ProcessStartInfo Sdk(string folder, string[] arguments)
     {
         var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = folder };
 
@@ -74,9 +80,10 @@ public sealed class Workshop : IDisposable
             start.Environment.Remove(name);
         }
 
-        // No server of the build outlives the test.
+        // No server of the build outlives the tests. They share a compiler of their own, because starting one costs more than most projects do.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        start.Environment["UseSharedCompilation"] = "false";
+        start.Environment["UseSharedCompilation"] = "true";
+        start.Environment["SharedCompilationId"] = _compiler;
         return start;
     }
 
