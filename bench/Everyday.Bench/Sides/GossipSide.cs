@@ -10,7 +10,7 @@ internal sealed class GossipSide : Side
     /// <summary>90 % of the store, in bytes as its limit counts them.</summary>
     public const int FullBytes = 64 * 1024 * 1024 / 10 * 9;
 
-    private const int Note = 128, Question = 129, Posted = 130, OrderType = 131;
+    private const int Note = 128, Question = 129, Posted = 130;
 
     private GossipNode _node = null!;
 
@@ -21,7 +21,6 @@ internal sealed class GossipSide : Side
     {
         var options = new GossipOptions { BindAddress = $"127.0.0.1:{settings.Ports[settings.Number]}", EncryptionKeys = { settings.Key } };
         options.Tags.Add(settings.Number == 1 ? "worker" : "other");
-        options.MessageTypes.Register<Order>(OrderType);
         options.Table = settings.Home.Length == 0 ? null : new TableOptions { DataDirectory = Path.Combine(settings.Home, $"{settings.Number}") };
         foreach (var port in settings.Ports)
         {

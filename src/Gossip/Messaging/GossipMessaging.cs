@@ -20,7 +20,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     {
         _types = types;
         Service = new MessagingService(host, types, options, stopTimeout);
-        _calls = new OutboundCalls(host, Service);
+        _calls = new OutboundCalls(Service);
     }
 
     internal MessagingService Service { get; }

@@ -48,7 +48,7 @@ public sealed class ScopedHandlerTests
     public async Task Message_type_that_cannot_be_serialized_stops_the_start()
     {
         await using var cluster = new LocalCluster();
-        using var host = Build(cluster.Options(), static services => services.AddGossipHandler<string[], Unregistered>());
+        using var host = Build(cluster.Options(), static services => services.AddGossipHandler<Stack<int>, StackHandler>());
         var error = await Assert.ThrowsAsync<MessageTypeException>(() => host.StartAsync(Token));
         Assert.Contains("Stack", error.Message, StringComparison.Ordinal);
     }
@@ -91,7 +91,7 @@ public sealed class ScopedHandlerTests
         static IHost BuildWithoutStartOfNode()
         {
             var builder = Host.CreateEmptyApplicationBuilder(null);
-            builder.Services.AddGossipSubscriber<string[], Unregistered>("orders").AddGossipNode();
+            builder.Services.AddGossipSubscriber<Stack<int>, StackHandler>("orders").AddGossipNode();
             return builder.Build();
         }
     }

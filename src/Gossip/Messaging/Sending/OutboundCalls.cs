@@ -1,10 +1,9 @@
 using System.Runtime.CompilerServices;
-using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
 /// <summary>Starts the application's messages and requests on their <see cref="OutboundPath{TOptions, TResult}"/>.</summary>
-internal sealed class OutboundCalls(INodeContext host, MessagingService messaging)
+internal sealed class OutboundCalls(MessagingService messaging)
 {
     private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
 

@@ -1,0 +1,149 @@
+using System.Text.Json.Serialization;
+using Gossip;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+public sealed class OrleansCodecTests
+{
+    private static readonly ServiceProvider Services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+
+    private readonly MessageTypeRegistry _silo = new();
+    private readonly MessageTypeRegistry _plain = new();
+
+    public OrleansCodecTests() => _silo.AddCodec(new OrleansCodec(Services));
+
+    [Fact]
+    public void What_the_default_codec_carries_whole_keeps_its_bytes()
+    {
+        Check(new Carrying<string>("tea"));
+        Check(new Carrying<GrainId>(GrainId.Create("shop", "7")));
+        Check(new Exposed<int> { Value = 7 });
+        Check(new Shape("red"));
+        Check(new Plain<Carrying<object>>(new("tea")));
+
+        void Check<T>(T value)
+        {
+            var payload = _silo.Encode(value).Payload;
+            Assert.Equal(global::Gossip.MessagePackCodec.Default.Serialize(value), payload.Encoded.ToArray());
+            Assert.Equal(value, _plain.Decode<T>(payload));
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void All_else_arrives_as_in_a_grain_call(bool isJson)
+    {
+        _silo.Register<Payment>(200);
+        _silo.DefaultCodec = isJson ? global::Gossip.JsonCodec.Default : _silo.DefaultCodec;
+        var ring = new Link();
+        ring.Next = ring;
+
+        Assert.Equal(Payment.Sample, Pass(Payment.Sample));
+        Assert.Equal([Payment.Sample], Pass<List<Payment>>([Payment.Sample]));
+        Assert.Equal(Payment.Sample, Pass(new Dictionary<string, object> { ["paid"] = Payment.Sample })["paid"]);
+        Assert.Equal(7, Pass(new Carrying<object>(7)).Value);
+        Assert.Equal("secret", Pass(new Hidden { Text = "secret" }).Text);
+        Assert.Equal(new Circle("red", 2), Pass<Shape>(new Circle("red", 2)));
+        Assert.Equal(PayloadKind.Orleans, _silo.Encode(new Carrying<Exception>(new InvalidOperationException())).Payload.Kind);
+        Assert.True(Pass(ring) is var copy && copy.Next == copy);
+        Assert.NotEqual(PayloadKind.Orleans, _silo.Encode(new Shape("red")).Payload.Kind);
+
+        T Pass<T>(T value) => _silo.Decode<T>(_silo.EncodeValue(value).Payload);
+    }
+
+    [Fact]
+    public void Call_that_would_lose_a_member_fails_and_names_it()
+    {
+        Func<object>[] calls =
+        [
+            () => _plain.Encode(Payment.Sample),
+            () => _plain.EncodeValue<object>(Payment.Sample),
+            () => MessagePayload.From(Payment.Sample),
+            () => _silo.Encode(new Plain<Payment>(Payment.Sample)),
+        ];
+
+        Assert.All(calls, static call => Assert.Matches(@"Payment\.(_amount|Note) has \[Id\]", Assert.Throws<PayloadException>(call).Message));
+    }
+
+    [Fact]
+    public void Value_that_0_3_stored_without_its_private_members_is_read()
+    {
+        var stored = MessagePayload.FromValue(new Dictionary<string, object?> { ["Customer"] = "ann" });
+
+        Assert.Equal(("ann", "ann"), (_silo.Decode<Payment>(stored).Customer, _plain.Decode<Payment>(stored).Customer));
+    }
+
+    [Fact]
+    public void Payload_that_cannot_be_read_gives_a_typed_error()
+    {
+        var payload = _silo.Encode(Payment.Sample).Payload;
+
+        Assert.Contains("only a silo", Assert.Throws<PayloadException>(() => _plain.Decode<Payment>(payload)).Message, StringComparison.Ordinal);
+        Assert.Throws<PayloadException>(() => _silo.Decode<Payment>(new MessagePayload(PayloadKind.Orleans, payload.Encoded[..3])));
+    }
+
+    [Fact]
+    public void Alias_is_the_name_on_all_nodes()
+    {
+        Assert.Equal(MessageTypeNumber.FromName("carrying`1[System.String]"), _plain.NumberOf<Carrying<string>>());
+        Assert.Equal(MessageTypeNumber.FromName("payment"), _silo.NumberOf<Payment>());
+    }
+
+    internal sealed record Plain<T>(T Value);
+
+    [GenerateSerializer]
+    internal record Shape([property: Id(0)] string Color);
+
+    [GenerateSerializer(IncludePrimaryConstructorParameters = false)]
+    internal sealed record Circle(string Color, [property: Id(0)] int Radius) : Shape(Color);
+
+    [GenerateSerializer]
+    internal sealed record Exposed<T>
+    {
+        [Id(0)]
+        private T? _value;
+
+        public T? Value { get => _value; set => _value = value ?? throw new ArgumentNullException(nameof(value)); }
+    }
+
+    [GenerateSerializer]
+    internal sealed class Hidden
+    {
+        [Id(0)]
+        [JsonIgnore]
+        public string? Text { get; set; }
+    }
+
+    [GenerateSerializer]
+    internal sealed class Link
+    {
+        [Id(0)]
+        public Link? Next { get; set; }
+    }
+}
+
+[GenerateSerializer]
+[Alias("carrying`1")]
+public sealed record Carrying<T>([property: Id(0)] T Value);
+
+[GenerateSerializer]
+[Alias("payment")]
+public sealed record Payment
+{
+    [Id(0)]
+    private decimal _amount;
+
+    public static Payment Sample { get; } = new() { _amount = 12, Customer = "ann", Note = "paid" };
+
+    [Id(1)]
+    public string Customer { get; set; } = "";
+
+    [Id(2)]
+    internal string? Note { get; set; }
+
+    public override string ToString() => $"{Customer}/{_amount}/{Note}";
+}
