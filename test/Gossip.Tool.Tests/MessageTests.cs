@@ -45,6 +45,15 @@ public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluste
     }
 
     [Fact]
+    public async Task Type_is_given_by_its_name()
+    {
+        using var handler = cluster.First.Messages.HandleRequest<int[], string>(static (numbers, _, _) => new($"sum {numbers.Sum()}"));
+
+        Assert.Contains("sum 3", (await cluster.RunAsync("request", "System.Int32[]", "[1, 2]", "--tag", "web")).Output, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("request", "12x", "[1, 2]", "--tag", "web")).ExitCode);
+    }
+
+    [Fact]
     public async Task Request_prints_each_reply()
     {
         using var one = cluster.First.Messages.HandleRequest(_number, static (context, _) => ValueTask.FromResult(MessagePayload.FromText(context.ReadText() + "!")));

@@ -187,8 +187,6 @@ internal sealed class AgentVerb
     private static (int Type, string Command) ParseTypeAndCommand(string text)
     {
         var (type, command) = Pairs.Split(text);
-        return int.TryParse(type, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? (number, command)
-            : throw new ToolException(ExitCode.Usage, $"'{type}' is not a message type: use a number, as in 128=./backup.sh.");
+        return (MessageType.Find(type) ?? throw new ToolException(ExitCode.Usage, MessageType.Refusal(type)), command);
     }
 }

@@ -7,7 +7,7 @@ internal static class HandleVerb
 {
     public static Command Create()
     {
-        var types = new Argument<int[]>("TYPE") { Description = "The numbers of the message types", Arity = ArgumentArity.OneOrMore };
+        var types = MessageType.Arguments();
         var tags = new Option<string[]>("--tag") { Description = "A tag for this member, so that it receives messages sent to that tag", HelpName = "TAG" };
         var printing = new PrintOptions();
         return new Verb(

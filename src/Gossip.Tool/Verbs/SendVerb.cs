@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 
 namespace Gossip.Tool;
 
@@ -14,7 +13,7 @@ internal static class SendVerb
             "Send a message to members, and show the outcome for each.",
             RunAsync,
             "gossip send 128 'hello' --all",
-            "gossip send 128 '{\"item\": \"tea\", \"count\": 2}' --tag shop",
+            "gossip send Shop.Order '{\"item\": \"tea\", \"count\": 2}' --tag shop",
             "gossip send 128 - --node 10.0.0.4:11511 --best-effort")
         {
             type,
@@ -41,23 +40,5 @@ internal static class SendVerb
 
             return result.Succeeded ? ExitCode.Success : ExitCode.Failed;
         }
-    }
-}
-
-/// <summary>Defines the TYPE argument, the number of a message type.</summary>
-internal static class MessageType
-{
-    public static Argument<int> Argument()
-    {
-        var type = new Argument<int>("TYPE") { Description = "The number of the message type, as in MessageTypes.Register" };
-        type.Validators.Add(result =>
-        {
-            if (result.Tokens.Count > 0 && int.TryParse(result.Tokens[0].Value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number)
-                && number is < MessageTypeNumber.FirstLibrary or > MessageTypeNumber.Max)
-            {
-                result.AddError($"{number} is not a valid message type: choose a number from {MessageTypeNumber.FirstUser} to {MessageTypeNumber.Max}.");
-            }
-        });
-        return type;
     }
 }

@@ -67,7 +67,7 @@ public class WireDocumentTests
     /// <summary>Encodes the messages that a packet or a file holds as bytes.</summary>
     private static IEnumerable<(string Message, byte[] Bytes)> Bodies()
     {
-        var reply = MessagePayload.Empty.WithReplyType(200).WithReplyHeaders(new Dictionary<string, string> { ["k"] = "v" });
+        var reply = MessagePayload.Empty.WithReplyType(MessageTypeNumber.FromName("price")).WithReplyHeaders(new Dictionary<string, string> { ["k"] = "v" });
         var (node, time, random) = (NodeId.Read([.. Enumerable.Repeat((byte)1, NodeId.Size)]), DateTimeOffset.UnixEpoch, new RandomValues(seed: 1));
         var key = new RingKey(new byte[32], GossipCipher.ChaCha20Poly1305);
         var activity = new NodeActivity { MessagesSent = 1, MessagesReceived = 1, HandlerErrors = 1, MessagesWaiting = 1, HandlersRunning = 1, HealthScore = 1 };
@@ -89,6 +89,7 @@ public class WireDocumentTests
             ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1), Number = 2 }.Encode().ToArray()),
             ("Answer", WireEncoding.Encode(reply, static (ref WireWriter writer, MessagePayload payload) =>
                 AnswerFields.Write(ref writer, MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1)).ToArray()),
+            ("Envelope", Envelope.EncodeBroadcast(1, MessageTypeNumber.FromName("price"), default, default, headers: null).ToArray()),
             ("CoordinationChange", OperationFormat.Encode(new EnlargeStore { Floor = 2 })),
             ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),
             ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), "a", SparesOwnEntries: true).Encode()),

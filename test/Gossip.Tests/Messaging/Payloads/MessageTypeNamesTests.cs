@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Payloads;
 
+[Real]
 public sealed class MessageTypeNamesTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Targets;
 
+[Real]
 public sealed class IncludingSelfTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
