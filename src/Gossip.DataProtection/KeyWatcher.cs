@@ -4,13 +4,13 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.DataProtection;
 
 /// <summary>Renews the key ring when any instance creates, revokes or deletes a key, and after a failure. ASP.NET Core alone does it once a day.</summary>
-internal sealed class KeyWatcher(IGossipStore store, ClusterKeyManager keys, IKeyRingProvider rings) : BackgroundService
+internal sealed class KeyWatcher(IGossipStore store, ClusterKeyManager keys, IKeyRingProvider rings, GossipNode? node = null) : BackgroundService
 {
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var retries = TimeProvider.System.CreateTimer(_ => RenewIf(keys.HasFailed), null, RetryPeriod, RetryPeriod);
+        using var retries = (node?.Time ?? TimeProvider.System).CreateTimer(_ => RenewIf(keys.HasFailed), null, RetryPeriod, RetryPeriod);
         try
         {
             await foreach (var _ in store.WatchAsync(StoreRepository.Prefix, stoppingToken).ConfigureAwait(false))

@@ -94,7 +94,7 @@ internal sealed partial class UrlPublisher(
     private async Task PublishAsync(List<Uri> urls)
     {
         var (tag, stopping, wasReady) = (options.Value.HealthCheckTag, _stopping.Token, false);
-        using var timer = new PeriodicTimer(CheckPeriod, TimeProvider.System);
+        using var timer = new PeriodicTimer(CheckPeriod, (members as GossipNode)?.Time ?? TimeProvider.System);
         do
         {
             var isReady = tag is null
@@ -131,7 +131,7 @@ internal sealed partial class UrlPublisher(
     {
         await OfferAsync([], cancellationToken).ConfigureAwait(false);
         await Task.WhenAll(members.View.Present.Where(static member => !member.IsLocal).Select(ConfirmAsync)).ConfigureAwait(false);
-        await Task.Delay(options.Value.DrainTime, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+        await Task.Delay(options.Value.DrainTime, (members as GossipNode)?.Time ?? TimeProvider.System, cancellationToken).ConfigureAwait(false);
 
         async Task ConfirmAsync(ClusterMember member)
         {

@@ -129,7 +129,7 @@ public static class GossipServiceCollectionExtensions
 
         // Not TryAdd, because MVC and Razor Pages register a cache in memory as their default.
         services.Replace(ServiceDescriptor.Singleton<IDistributedCache>(
-            static provider => new StoreCache(provider.GetRequiredService<GossipNode>().Store, TimeProvider.System)));
+            static provider => new StoreCache(provider.GetRequiredService<GossipNode>().Store, provider.GetRequiredService<GossipNode>().Time)));
         return services;
     }
 
