@@ -21,7 +21,10 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
     private bool _omitsOrleansMember;
 
     /// <summary>Whether Orleans' serializer keeps more of the checked type: members with <c>[Id]</c>, or the types of values declared as objects.</summary>
-    public bool OrleansCarriesMore => _omitsOrleansMember || (_seen.Contains(typeof(object)) && _seen.Any(OrleansMembers.IsOrleansType));
+    public bool OrleansCarriesMore => _omitsOrleansMember || (HoldsObjects && _seen.Any(OrleansMembers.IsOrleansType));
+
+    /// <summary>Whether a member or an element is declared as <see cref="object"/>.</summary>
+    public bool HoldsObjects => _seen.Count > 1 && _seen.Contains(typeof(object));
 
     /// <summary>Describes a member with <c>[Id]</c> that would be lost. That forbids only writing, because earlier versions have stored such types.</summary>
     public string? Loss { get; private set; }

@@ -11,9 +11,13 @@ internal static class OrleansMembers
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>Whether a type or one of its bases has <c>[GenerateSerializer]</c>. False with native AOT, which lacks the IL for the comparison.</summary>
+    /// <summary>How many objects of Orleans' types this thread has written by their contracts. It reveals those that are declared as objects.</summary>
+    [field: ThreadStatic]
+    public static int Written { get; set; }
+
+    /// <summary>Whether a type is a grain reference, or it or a base has <c>[GenerateSerializer]</c>. False with native AOT, which lacks the IL.</summary>
     public static bool IsOrleansType(Type? type) => type is not null && RuntimeFeature.IsDynamicCodeSupported
-        && (Has(type, "Orleans.GenerateSerializerAttribute") || IsOrleansType(type.BaseType));
+        && (Has(type, "Orleans.GenerateSerializerAttribute") || type.FullName is "Orleans.Runtime.GrainReference" || IsOrleansType(type.BaseType));
 
     /// <summary>Whether a contract is known to write and read each member with <c>[Id]</c>.</summary>
     public static bool AreCarried(JsonTypeInfo info) => Of(info).All(member => info.Properties.Any(property => Carries(property, member)));

@@ -20,7 +20,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     {
         _types = types;
         Service = new MessagingService(host, types, options, stopTimeout);
-        _calls = new OutboundCalls(Service);
+        _calls = new OutboundCalls(Service, host.Logger);
     }
 
     internal MessagingService Service { get; }

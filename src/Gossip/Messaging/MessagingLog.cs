@@ -50,4 +50,7 @@ internal static partial class MessagingLog
         "Messages are sent without the caller's context ({Header}, {Size} bytes), because they can have at most 32 headers with 4096 bytes in all. "
         + "Move large values into the message.")]
     public static partial void ContextLeftOut(this ILogger logger, string header, int size);
+
+    [LoggerMessage(411, LogLevel.Information, "A request of type {Type} went to no member, because no other one matches: " + SendResult.OnlySender + ".")]
+    public static partial void SenderSkipped(this ILogger logger, string type);
 }

@@ -43,12 +43,7 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, ILogger<Orl
         }
         catch (PayloadException e)
         {
-            // Earlier versions sent such messages, so they must not fail.
-            if (!Interlocked.Exchange(ref _hasWarned, true))
-            {
-                LogContextLeftOut(e);
-            }
-
+            WarnOnce(e);
             return null;
         }
     }
@@ -63,9 +58,7 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, ILogger<Orl
                 return null;
             }
 
-            RequestContextExtensions.Import(context.Headers.TryGetValue(ContextHeader, out var sent)
-                ? codec.Decode<Dictionary<string, object>>(Convert.FromBase64String(sent), contract: null)
-                : null);
+            RequestContextExtensions.Import(context.Headers.TryGetValue(ContextHeader, out var sent) ? ReadContext(sent) : null);
             return await handler(context, cancellationToken).ConfigureAwait(false);
         }
         finally
@@ -77,7 +70,30 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, ILogger<Orl
         }
     }
 
+    private Dictionary<string, object>? ReadContext(string sent)
+    {
+        try
+        {
+            return codec.Decode<Dictionary<string, object>>(Convert.FromBase64String(sent), contract: null);
+        }
+        catch (Exception e) when (e is PayloadException or FormatException)
+        {
+            WarnOnce(e);
+            return null;
+        }
+    }
+
+    /// <summary>Earlier versions delivered messages whatever their context held, so they must not fail.</summary>
+    private void WarnOnce(Exception error)
+    {
+        if (!Interlocked.Exchange(ref _hasWarned, true))
+        {
+            LogContextLeftOut(error);
+        }
+    }
+
     [LoggerMessage(EventId = 30, Level = LogLevel.Warning,
-        Message = "Messages are sent without their RequestContext while it has a value that Orleans cannot serialize. Add [GenerateSerializer] to its type.")]
+        Message = "Messages lose their RequestContext while it has a value that Orleans cannot write or read. "
+            + "Give its type [GenerateSerializer], and reference it in both programs.")]
     private partial void LogContextLeftOut(Exception error);
 }

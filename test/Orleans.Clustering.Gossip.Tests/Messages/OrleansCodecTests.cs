@@ -45,6 +45,8 @@ public sealed class OrleansCodecTests
         Assert.Equal(Payment.Sample, Pass(Payment.Sample));
         Assert.Equal([Payment.Sample], Pass<List<Payment>>([Payment.Sample]));
         Assert.Equal(Payment.Sample, Pass(new Dictionary<string, object> { ["paid"] = Payment.Sample })["paid"]);
+        Assert.Equal([new Shape("red"), 7], Pass<List<object>>([new Shape("red"), 7]));
+        Assert.NotEqual(PayloadKind.Orleans, _silo.Encode<List<object>>(["tea"]).Payload.Kind);
         Assert.Equal(7, Pass(new Carrying<object>(7)).Value);
         Assert.Equal("secret", Pass(new Hidden { Text = "secret" }).Text);
         Assert.Equal(new Circle("red", 2), Pass<Shape>(new Circle("red", 2)));
@@ -83,7 +85,8 @@ public sealed class OrleansCodecTests
         var payload = _silo.Encode(Payment.Sample).Payload;
 
         Assert.Contains("only a silo", Assert.Throws<PayloadException>(() => _plain.Decode<Payment>(payload)).Message, StringComparison.Ordinal);
-        Assert.Throws<PayloadException>(() => _silo.Decode<Payment>(new MessagePayload(PayloadKind.Orleans, payload.Encoded[..3])));
+        Assert.Throws<PayloadException>(() => _silo.Decode<Payment>(new MessagePayload(PayloadKind.Orleans, payload.Encoded[..7])));
+        Assert.Contains("written as type payment", Assert.Throws<PayloadException>(() => _silo.Decode<Hidden>(payload)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,8 +8,8 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The names of message types. Only a name's hash travels, as a number above all that can be registered. So a name costs what a number costs, and nothing
-/// from the wire can load a type. Both rules are part of the wire format.
+/// The names of message types. Only a name's hash travels, as a number above all that can be registered. So a name costs what a number costs, and cannot
+/// load a type. The rules for names and for their numbers are part of the wire format.
 /// </summary>
 internal static class MessageTypeNames
 {

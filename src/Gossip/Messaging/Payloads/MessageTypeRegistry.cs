@@ -70,7 +70,7 @@ public sealed class MessageTypeRegistry
                 $"{number} cannot be the number of codec '{codec.Name}'. Choose one from {FirstUserCodec} to {MaxCodec}. Lower numbers are reserved.");
         }
 
-        Volatile.Write(ref _codecs[number], codec);
+        Volatile.Write(ref _codecs[number], codec.Kind == PayloadKind.Orleans ? new TypeCheckingCodec(codec) : codec);
     }
 
     /// <summary>Registers a type, and creates its JSON contract by reflection, with camel-case names and case-insensitive reading.</summary>

@@ -54,17 +54,29 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
 
         var plan = PlanFor(Codec ?? types.DefaultCodec);
-        var orleans = OrleansBeside(plan.Codec);
+        var (orleans, prefersOrleans) = (OrleansBeside(plan.Codec), plan.PrefersOrleans);
         try
         {
-            return Write(value, plan, plan.PrefersOrleans ? orleans : null, out buffer);
+            if (orleans is not null && !prefersOrleans && plan.HoldsObjects)
+            {
+                var before = OrleansMembers.Written;
+                payload = Write(value, plan, orleans: null, out buffer);
+                if (OrleansMembers.Written == before)
+                {
+                    return payload;
+                }
+
+                prefersOrleans = true; // the reader would get a dictionary in place of each such object
+            }
+
+            return Write(value, plan, prefersOrleans ? orleans : null, out buffer);
         }
         catch (PayloadException first) when (orleans is not null)
         {
             // Only the object shows a derived type or a cycle, and Orleans' serializer knows no type without its attributes.
             try
             {
-                return Write(value, plan, plan.PrefersOrleans ? null : orleans, out buffer);
+                return Write(value, plan, prefersOrleans ? null : orleans, out buffer);
             }
             catch (PayloadException second)
             {
@@ -108,7 +120,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
             var check = inspected.CreateCheck(contract);
             check.Check(typeof(T));
-            return new Plan(chosen, contract, check.OrleansCarriesMore, Loss: check.Loss);
+            return new Plan(chosen, contract, check.OrleansCarriesMore, check.HoldsObjects, Loss: check.Loss);
         }
         catch (PayloadException e)
         {
@@ -117,5 +129,6 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     }
 
     /// <summary>What a codec can do with the type. A check walks all members, which is too slow for each value.</summary>
-    private sealed record Plan(IMessageCodec Codec, JsonTypeInfo<T>? Contract, bool PrefersOrleans, PayloadException? Refusal = null, string? Loss = null);
+    private sealed record Plan(
+        IMessageCodec Codec, JsonTypeInfo<T>? Contract, bool PrefersOrleans, bool HoldsObjects = false, PayloadException? Refusal = null, string? Loss = null);
 }

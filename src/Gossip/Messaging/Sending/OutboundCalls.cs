@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
 
 /// <summary>Starts the application's messages and requests on their <see cref="OutboundPath{TOptions, TResult}"/>.</summary>
-internal sealed class OutboundCalls(MessagingService messaging)
+internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
 {
     private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
 
@@ -12,6 +13,7 @@ internal sealed class OutboundCalls(MessagingService messaging)
     private readonly MessagingInstruments _instruments = messaging.Instruments;
     private readonly SendPath _sends = new(messaging);
     private readonly RequestPath _requests = new(messaging);
+    private bool _hasLoggedSkip;
 
     public ValueTask<SendResult> SendCoreAsync(
         Target target, int type, MessagePayload payload, SendOptions? options, CancellationToken cancellationToken)
@@ -90,6 +92,13 @@ internal sealed class OutboundCalls(MessagingService messaging)
         messaging.ThrowIfStopping();
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var requests = _sender.Resolve(target).Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
+        if (requests.Length == 0 && type >= MessageTypeNumber.FirstUser && !_hasLoggedSkip && _sender.SkipsSender(target))
+        {
+            // An empty sequence has no place for the reason.
+            (_hasLoggedSkip, var name) = (true, MessageTypeNames.Describe(type));
+            logger.SenderSkipped(name);
+        }
+
         try
         {
             await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
