@@ -540,7 +540,7 @@ internal sealed class AgreementEngine
             foreach (var (voters, succeeded) in _proposerOutbox.Reconfigured)
             {
                 var kind = succeeded ? AgreementEventKind.Reconfigured : AgreementEventKind.ReconfigurationFailed;
-                _context.Report(kind, string.Join(' ', voters));
+                _context.Report(kind, AcceptorId.Describe(voters));
             }
 
             _proposerOutbox.Clear();

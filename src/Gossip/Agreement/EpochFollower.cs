@@ -184,7 +184,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep
         context.Proposer.Follow(now, register, configuration, null);
         context.Client.Follow(now, register, configuration);
         upkeep.OnEpochChanged();
-        context.Report(AgreementEventKind.EpochChanged, configuration.ToString());
+        context.Report(AgreementEventKind.EpochChanged, AcceptorId.Describe(configuration.Acceptors));
     }
 
     private bool IsLater(RegisterId register) =>

@@ -53,10 +53,10 @@ internal static partial class AgreementLog
         }
     }
 
-    [LoggerMessage(60, LogLevel.Information, "This node found the cluster's {Register} ({Lineage}).")]
+    [LoggerMessage(60, LogLevel.Debug, "This node found the cluster's {Register} ({Lineage}).")]
     public static partial void Joined(ILogger logger, string register, string lineage);
 
-    [LoggerMessage(61, LogLevel.Information, "The {Register}'s voters are now {Configuration}.")]
+    [LoggerMessage(61, LogLevel.Information, "The {Register} is now kept by these voters: {Configuration}.")]
     public static partial void EpochChanged(ILogger logger, string register, string configuration);
 
     [LoggerMessage(62, LogLevel.Information, "The {Register}'s voters are changing to {Voters}.")]

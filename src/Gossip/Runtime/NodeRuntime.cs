@@ -121,7 +121,10 @@ internal sealed class NodeRuntime : IAsyncDisposable
         }
         else
         {
-            GossipLog.Alone(_logger, results.Count); // logged even without seeds, because the cause may be an unset environment variable
+            var outlook = Seeds.IsConfigured ? "It keeps trying its seeds."
+                : results.Count > 0 ? "It has no seeds, and keeps looking on this machine."
+                : "It has no seeds, and waits for other nodes to join it.";
+            GossipLog.Alone(_logger, outlook); // logged even without seeds, because the cause may be an unset environment variable
             await (results.Count > 0 ? BecomeAliveAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
         }
 

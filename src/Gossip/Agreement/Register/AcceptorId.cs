@@ -11,5 +11,9 @@ namespace Gossip.Agreement;
 [WireMessage]
 internal readonly partial record struct AcceptorId([Field(1)] NodeId Node, [Field(2)] Guid Store)
 {
+    /// <summary>Names voters in a message to users.</summary>
+    public static string Describe(IEnumerable<AcceptorId> voters) =>
+        string.Join(", ", voters.Select(static voter => voter.Node.DisplayName).Order(StringComparer.Ordinal));
+
     public override string ToString() => $"{Node.DisplayName}/{Store:N}";
 }

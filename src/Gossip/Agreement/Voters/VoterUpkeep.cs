@@ -86,7 +86,7 @@ internal sealed class VoterUpkeep(AgreementContext context)
         {
             if (context.Proposer.Register == context.Client.Register && context.Proposer.TryReconfigure(now, voters))
             {
-                context.Report(AgreementEventKind.Reconfiguring, string.Join(' ', voters));
+                context.Report(AgreementEventKind.Reconfiguring, AcceptorId.Describe(voters));
             }
 
             return;

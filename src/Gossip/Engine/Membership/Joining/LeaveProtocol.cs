@@ -119,7 +119,7 @@ internal sealed class LeaveProtocol
             Endpoint = self.Endpoint,
             Before = before,
             After = state,
-            Reason = "this node was asked to leave",
+            Reason = "this node leaves the cluster",
         });
     }
 
