@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Gossip.Tests;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -43,6 +45,48 @@ public sealed class RecoveryTests
         finally
         {
             directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public async Task Voter_that_is_absent_after_a_restart_is_shown_and_removed_by_name()
+    {
+        await using var nodes = new LocalCluster { StopsAtOnce = true };
+        string[] names = ["ana", "benjamin", "cyril"];
+        var seeds = Array.ConvertAll(names, static _ => LocalCluster.NewAddress());
+        var before = await StartAsync(3);
+        await before[0].Store.SetAsync("invoice", 1, Token);
+        foreach (var node in before)
+        {
+            await node.Store.GetAsync<int>("invoice", Token);
+            await Awaiting.UntilAsync(async () => await node.GetTableStatusAsync(Token) is { Voters.Length: 3, Coordination.Voters.Length: 3 });
+            await Awaiting.UntilAsync(() => Agreement.ReplicaNote.Load(nodes.DirectoryOf(node.View.Local.Name))?.VoterNames.Count('\n') == 3);
+        }
+
+        await Task.WhenAll(before.Select(nodes.KillAsync));
+        var ana = (await StartAsync(2))[0];
+        await ana.WaitForViewAsync(view => view.FindName(before[2].Id) is not null, Token).InTime();
+        await ana.Store.GetAsync<int>("invoice", Token);
+
+        var status = await RunAsync("status");
+        Assert.Contains("cyril is not running", status, StringComparison.Ordinal);
+        Assert.DoesNotContain("update", status, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("cyril is no longer a voter", await RunAsync("remove", "cyril"), StringComparison.Ordinal);
+
+        Task<GossipNode[]> StartAsync(int count) => Task.WhenAll(Enumerable.Range(0, count).Select(index => nodes.AddAloneAsync(options =>
+        {
+            (options.NodeId, options.BindAddress) = (names[index], seeds[index]);
+            options.Table = new TableOptions { DataDirectory = nodes.DirectoryOf(names[index]), OperationTimeout = TimeSpan.FromMinutes(1) };
+            Array.ForEach(seeds, options.Seeds.Add);
+        })));
+
+        // In this process, the views of the killed nodes would give the names.
+        async Task<string> RunAsync(params string[] words)
+        {
+            await using var tool = TestProcess.Start(
+                "dotnet", [Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll"), "table", .. words, "-c", nodes.Name, "-s", seeds[0], "-t", "1m"]);
+            Assert.True(await tool.WaitForExitAsync() == ExitCode.Success, tool.Output);
+            return tool.Output;
         }
     }
 

@@ -156,8 +156,9 @@ internal static class TableVerb
             var text = call.Get(voter);
 
             // A short name such as "3" may also be the start of another voter's id, and the wrong voter must not be removed.
-            var named = NodeId.TryParse(text, null, out _) ? null : node.View.FindByName(text);
-            var matches = voters.FindAll(id => id == named?.Id || (text.Length >= MinIdDigits && MemberHelpers.StartsWith(id, text)));
+            var isName = !NodeId.TryParse(text, null, out _);
+            var matches = voters.FindAll(id => (isName && (id == node.View.FindByName(text)?.Id || id.DisplayName == text))
+                || (text.Length >= MinIdDigits && MemberHelpers.StartsWith(id, text)));
             if (matches is not [var removed])
             {
                 throw new ToolException(
@@ -166,8 +167,9 @@ internal static class TableVerb
                     + $"Give a name, or at least {MinIdDigits} digits of an id. 'gossip table status' lists them.");
             }
 
+            var name = removed.DisplayName; // the name of an absent voter is forgotten with its vote
             await node.RemoveVoterAsync(removed, call.Token);
-            call.Output.Line(new NodeResult(removed), $"Node {removed.DisplayName} is no longer a voter.");
+            call.Output.Line(new NodeResult(removed), $"Node {name} is no longer a voter.");
             return ExitCode.Success;
         }
     }

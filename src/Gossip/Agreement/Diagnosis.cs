@@ -22,7 +22,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     /// <param name="isNew">Whether the register has just been created, so that its voters have had no time to announce their stores.</param>
     public static (TableVoterState State, string Trouble) DiagnosePeer(AcceptorId voter, AgreementPeer? peer, bool isNew) => peer switch
     {
-        null => (TableVoterState.Missing, $"member {voter.Node.DisplayName} is unknown to this node"),
+        null => (TableVoterState.Missing, $"{voter.Node.DisplayName} is not running or cut off"),
         { IsPresent: true, Notice.IsDamaged: true } => (TableVoterState.Lost, $"the store of {peer} was damaged; see its log"),
         { Notice: { } notice } when notice.Store != voter.Store => (TableVoterState.Lost, $"{peer} restarted with a different store"),
         { Presence: PeerPresence.Left } => (peer.Notice is { IsDurable: false } ? TableVoterState.Lost : TableVoterState.Missing, $"{peer} has left"),

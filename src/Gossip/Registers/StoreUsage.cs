@@ -8,7 +8,7 @@ public sealed record StoreUsage
 {
     /// <summary>
     /// The shares: <c>application</c>, <c>reminders</c>, <c>leases</c>, <c>grain-state</c>, <c>cache</c> and <c>locks</c>. While <see cref="OutdatedNodes"/>
-    /// keep the store small, there are only <c>entries</c> and <c>locks</c>.
+    /// or missing voters keep the store small, there are only <c>entries</c> and <c>locks</c>.
     /// </summary>
     public ImmutableArray<StoreShare> Shares { get; init; } = [];
 

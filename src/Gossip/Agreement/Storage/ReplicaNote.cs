@@ -12,6 +12,7 @@ namespace Gossip.Agreement;
 /// <param name="Epoch">The latest epoch of that table.</param>
 /// <param name="IsVoter">Whether the directory votes in that epoch.</param>
 /// <param name="FormerClusterName">The first cluster name under which the directory voted, if the cluster has another name now.</param>
+/// <param name="VoterNames">The names of the table's voters, as a <see cref="Primitives.NameList"/>.</param>
 [WireMessage]
 internal sealed partial record ReplicaNote(
     [Field(1, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Address,
@@ -19,7 +20,8 @@ internal sealed partial record ReplicaNote(
     [Field(3)] long Successions,
     [Field(4)] long Epoch,
     [Field(5)] bool IsVoter,
-    [Field(6, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string FormerClusterName)
+    [Field(6, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string FormerClusterName,
+    [Field(7, MaxBytes = Configuration.MaxAcceptors * StoreLabel.MaxTextBytes, IsOptional = true)] string VoterNames = "")
 {
     private const string FileName = "replica";
 

@@ -7,7 +7,8 @@ namespace Gossip.Coordination;
 /// <summary>A node that does not support a large store, or a voter whose version is unknown.</summary>
 /// <param name="Name">The name in messages.</param>
 /// <param name="HasSmallStore">Whether the node's version can read a small store, so that a large one excludes it.</param>
-internal sealed record OutdatedNode(string Name, bool HasSmallStore)
+/// <param name="IsMissing">Whether the node is a voter that the view lacks. It may well have the present version.</param>
+internal sealed record OutdatedNode(string Name, bool HasSmallStore, bool IsMissing = false)
 {
     private const int MaxNamed = 5;
 
@@ -19,8 +20,7 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore)
             .Where(member => !member.IsLocal && (member.IsPresent || voters?.HasVoterOn(member.Id) == true) && !Has(member, FeatureNames.LargeStore))
             .Select(static member =>
                 new OutdatedNode(AgreementPeer.Describe(member.Id, member.Endpoint), member.IsPresent && Has(member, FeatureNames.Coordination))),
-        .. FindUnknownVoters(view, voters).Select(static voter =>
-            new OutdatedNode($"the missing voter {voter.DisplayName} (start it, or remove it with 'gossip table remove')", HasSmallStore: false)),
+        .. FindUnknownVoters(view, voters).Select(static voter => new OutdatedNode(voter.DisplayName, HasSmallStore: false, IsMissing: true)),
         .. clients.Where(static client => client.Length > 0).Distinct(StringComparer.Ordinal).Select(static client =>
             new OutdatedNode($"the client {UntrustedText.Clean(client)}", HasSmallStore: true)),
     ];
@@ -29,7 +29,10 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore)
         (voters?.Acceptors ?? []).Select(static voter => voter.Node).Where(voter => view.Find(voter) is null);
 
     public static string DescribeObstacle(IReadOnlyList<OutdatedNode> nodes) =>
-        $"The limits rise to 1 MiB a value and 64 MiB in all once every node supports them. Update the library on {List(nodes)}.";
+        "The limits rise to 1 MiB a value and 64 MiB in all once every node supports them."
+        + string.Concat(nodes.GroupBy(static node => node.IsMissing).Select(static group => group.Key
+            ? $" The version of a missing voter is unknown: start {List([.. group])}, or use `gossip table remove`."
+            : $" Update the library on {List([.. group])}."));
 
     public static string DescribeExclusion(IReadOnlyList<OutdatedNode> nodes) =>
         $"The store has outgrown the limits of older library versions, so their nodes cannot read it or vote on it. Update the library on {List(nodes)}.";

@@ -64,7 +64,7 @@ internal sealed partial record UsageNotice(
         {
             Shares = [.. shares.Select(static item => item.Share)],
             IsLarge = IsLarge,
-            OutdatedNodes = [.. outdated.Select(static node => node.Name)],
+            OutdatedNodes = [.. outdated.Where(static node => !node.IsMissing).Select(static node => node.Name)],
             Warning = string.Join(' ', warnings),
         };
     }

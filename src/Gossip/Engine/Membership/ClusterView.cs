@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Text.Json.Serialization;
+using Gossip.Primitives;
 
 namespace Gossip;
 
@@ -124,9 +125,17 @@ public sealed class ClusterView
                 members.Where(member => member.State is MemberState.Alive or MemberState.Suspect && (tag.Length == 0 || member.HasTag(tag)))),
             Members);
 
-    /// <summary>Looks up a name for <see cref="Primitives.NodeNames"/>.</summary>
+    /// <summary>Looks up a name for <see cref="NodeNames"/>.</summary>
     internal (string Name, ulong Generation)? FindName(NodeId id) =>
-        Find(id) is { OwnName: not null } member ? (DisplayNameOf(member), member.Instance.Generation) : null;
+        Find(id) is { OwnName: not null } member ? (DisplayNameOf(member), member.Instance.Generation)
+            : FindAbsentVoterName(id) is { } name ? (name, 0)
+            : null;
+
+    private string? FindAbsentVoterName(NodeId id) => Members
+        .Select(member => member.SystemFacts.TryGetValue(NameList.FactKey, out MetadataValue value) && value.TryGet(out string? list)
+            ? NameList.Find(list!, id)
+            : null)
+        .FirstOrDefault(static name => name is not null);
 
     private string DisplayNameOf(ClusterMember member)
     {

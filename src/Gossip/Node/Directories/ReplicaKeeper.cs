@@ -12,20 +12,33 @@ internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, 
 
     private readonly Lock _gate = new();
     private readonly ReplicaNote _first = first;
+    private readonly VoterNames _names = new(node, table, first.VoterNames);
     private volatile ReplicaNote _saved = first;
     private Task _saving = Task.CompletedTask;
     private Task _warning = Task.CompletedTask;
     private bool _isDisposed;
 
     private ReplicaNote Current => table.Voters is { } voters
-        ? _first with { HasTable = true, Successions = table.Successions, Epoch = voters.Epoch, IsVoter = voters.Contains(table.Setup.Acceptor) }
+        ? _first with
+        {
+            HasTable = true,
+            Successions = table.Successions,
+            Epoch = voters.Epoch,
+            IsVoter = voters.Contains(table.Setup.Acceptor),
+            VoterNames = _names.All,
+        }
         : _first;
 
-    public void Start() => _warning = directory.HasOthers ? WarnOfUnusedAsync() : Task.CompletedTask;
+    public void Start()
+    {
+        _names.Start();
+        _warning = directory.HasOthers ? WarnOfUnusedAsync() : Task.CompletedTask;
+    }
 
     /// <summary>A change of the voters changes the view too, because the node announces it.</summary>
     public void OnViewChanged(ClusterView view)
     {
+        _names.OnViewChanged(view);
         lock (_gate)
         {
             if (!_isDisposed && Current != _saved)
