@@ -24,7 +24,7 @@ internal sealed class OwnNetwork : IAsyncDisposable
     }
 
     /// <summary>Starts a program of .NET there.</summary>
-    public TestProcess Start(string program) => TestProcess.Start("nsenter", "--target", $"{_holder.Id}", "--net", "dotnet", program);
+    public TestProcess Start(string program, params string[] arguments) => TestProcess.Start("nsenter", ["--target", $"{_holder.Id}", "--net", "dotnet", program, .. arguments]);
 
     public ValueTask DisposeAsync() => _holder.DisposeAsync();
 

@@ -24,16 +24,13 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     }
 
     [Fact]
-    public async Task Wrong_name_and_missing_seeds_are_named()
+    public async Task Wrong_name_and_wrong_option_are_named()
     {
         var wrong = await new ToolRun(["doctor", "--cluster", "another", "--seed", cluster.Seed]).EndAsync();
-        var alone = await new ToolRun(["doctor"]).EndAsync();
         var option = await new ToolRun(["doctor", "--option", "MaxMembers=1"]).EndAsync();
 
-        Assert.Equal((ExitCode.Failed, ExitCode.Failed, ExitCode.Usage), (wrong.ExitCode, alone.ExitCode, option.ExitCode));
+        Assert.Equal((ExitCode.Failed, ExitCode.Usage), (wrong.ExitCode, option.ExitCode));
         Assert.Contains($"its ClusterName is '{cluster.Name}', and this node's is 'another'. Give both the same ClusterName", wrong.Output, StringComparison.Ordinal);
-        Assert.Contains("No seed is configured", alone.Output, StringComparison.Ordinal);
-        Assert.Contains("--seed 127.0.0.1:11511", alone.Output, StringComparison.Ordinal);
         Assert.Contains("PROBLEM  options: MaxMembers is 1", option.Output, StringComparison.Ordinal);
     }
 

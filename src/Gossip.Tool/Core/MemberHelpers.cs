@@ -3,6 +3,8 @@ namespace Gossip.Tool;
 /// <summary>Selects and formats members for output.</summary>
 internal static class MemberHelpers
 {
+    public static bool SeesOthers(GossipNode node) => node.View.Members.Any(static member => !member.IsLocal);
+
     /// <summary>Gets the members in a node's view. A client appears in its own view but is not a member, so it is left out.</summary>
     public static IEnumerable<ClusterMember> Members(GossipNode node) => node.View.Members.Where(member => !member.IsLocal || IsMember(node));
 

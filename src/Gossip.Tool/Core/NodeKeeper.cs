@@ -27,6 +27,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     private readonly ApplicationLifetime _lifetime = new(NullLogger<ApplicationLifetime>.Instance);
     private GossipNode? _client;
     private bool _shellHasMember;
+    private bool _usesSiloServiceId;
 
     /// <summary>The name of the cluster, once a node has started.</summary>
     public string ClusterName { get; private set; } = "";
@@ -39,7 +40,8 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
     /// <summary>Creates a keeper for a single command of a shell. Call it on the shell's keeper.</summary>
     /// <param name="ownTimeout">The command's own timeout, or null to use the shell's.</param>
-    public NodeKeeper CreateForShellCommand(TimeSpan? ownTimeout) => new(settings, parsed, log, ownTimeout ?? timeout) { _shellHasMember = Member is not null };
+    public NodeKeeper CreateForShellCommand(TimeSpan? ownTimeout) =>
+        new(settings, parsed, log, ownTimeout ?? timeout) { _shellHasMember = Member is not null, _usesSiloServiceId = _usesSiloServiceId };
 
     /// <summary>Gets a node that is connected to the cluster: this keeper's member if it has one, otherwise a client.</summary>
     /// <exception cref="ToolException">No member was reached.</exception>
@@ -50,27 +52,21 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
             return Member;
         }
 
-        _client ??= await StartAsync(NodeSettings.ConfigureAsClient, static _ => { }, cancellationToken);
-        return _client.View.Members.Any(static member => !member.IsLocal) ? _client : throw NoMemberReachedError();
+        _client ??= await ConnectAsync(static _ => { }, cancellationToken);
+        return MemberHelpers.SeesOthers(_client) ? _client : throw NoMemberReachedError();
     }
 
     /// <summary>Starts this keeper's client with options of its own, and returns it.</summary>
     /// <exception cref="ToolException">No member was reached.</exception>
     public async Task<GossipNode> StartClientAsync(Action<GossipOptions> configure, CancellationToken cancellationToken)
     {
-        _client = await StartAsync(NodeSettings.ConfigureAsClient + configure, static _ => { }, cancellationToken);
+        _client = await ConnectAsync(configure, cancellationToken);
         return await GetConnectedNodeAsync(cancellationToken);
     }
 
     /// <summary>Like <see cref="GetConnectedNodeAsync"/>, but succeeds even if no member is reachable or the seeds cannot be resolved.</summary>
-    public async Task<GossipNode> GetNodeAsync(CancellationToken cancellationToken) => Member ?? (_client ??= await StartAsync(
-        static options =>
-        {
-            NodeSettings.ConfigureAsClient(options);
-            options.SeedsMustResolve = false;
-        },
-        static _ => { },
-        cancellationToken));
+    public async Task<GossipNode> GetNodeAsync(CancellationToken cancellationToken) =>
+        Member ?? (_client ??= await ConnectAsync(static options => options.SeedsMustResolve = false, cancellationToken));
 
     /// <summary>Starts a node as a member, so that other members can send messages to it.</summary>
     /// <param name="configure">Changes the options after <see cref="NodeSettings.ConfigureAsNonVotingMember"/> has been applied.</param>
@@ -107,6 +103,27 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         }
     }
 
+    /// <summary>Starts a client. If it reaches no member, Orleans' service id is tried, because the configuration need not show that it is a silo's.</summary>
+    private async Task<GossipNode> ConnectAsync(Action<GossipOptions> configure, CancellationToken cancellationToken)
+    {
+        configure = NodeSettings.ConfigureAsClient + configure;
+        var client = await StartAsync(configure, static _ => { }, cancellationToken);
+        if (MemberHelpers.SeesOthers(client) || !MayBeSilos(ReadOptions(configure)))
+        {
+            return client;
+        }
+
+        _usesSiloServiceId = true;
+        var siloClient = await StartAsync(configure, static _ => { }, cancellationToken);
+        _usesSiloServiceId = MemberHelpers.SeesOthers(siloClient);
+        await (_usesSiloServiceId ? client : siloClient).StopAsync(cancellationToken);
+        return _usesSiloServiceId ? siloClient : client;
+    }
+
+    /// <summary>A seed must have named that id in its refusal, so that a silent seed does not cost its timeout twice. Guessed ports log no refusal.</summary>
+    private bool MayBeSilos(GossipOptions options) => options.ServiceId.Length == 0 && (options is { Seeds.Count: 0, SeedsFile: null }
+        || _logger.Problems.Any(static problem => problem.Contains($"its ServiceId is '{SiloSettings.DefaultServiceId}'", StringComparison.Ordinal)));
+
     private async Task<GossipNode> StartAsync(Action<GossipOptions> configure, Action<GossipNode> addHandlers, CancellationToken cancellationToken)
     {
         var services = BuildServices(configure);
@@ -126,6 +143,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
             .AddGossip(options =>
             {
                 settings.Apply(parsed, options);
+                options.ServiceId = _usesSiloServiceId ? SiloSettings.DefaultServiceId : options.ServiceId;
                 configure(options);
                 if (options.Table is { } table && timeout is { } given)
                 {
@@ -143,6 +161,6 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         return new(ExitCode.Unavailable, problems.Count > 0
             ? $"No member of cluster '{ClusterName}' was reached. {string.Join(' ', problems)}"
             : $"No member of cluster '{ClusterName}' answers at the usual ports of this machine. Pass a member's address with --seed. "
-                + "For Orleans silos without configuration, add --option ServiceId=default.");
+                + "If the application sets its names in code, add --cluster NAME and --option ServiceId=ID.");
     }
 }

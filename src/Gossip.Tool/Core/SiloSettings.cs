@@ -7,6 +7,9 @@ internal static class SiloSettings
 {
     public const string SectionName = "Orleans:Clustering";
 
+    /// <summary>The service id of a silo that configures none. That of other nodes is empty.</summary>
+    public const string DefaultServiceId = "default";
+
     /// <summary>The keys of <c>Orleans:Clustering</c> that are not options of a node.</summary>
     public static readonly IReadOnlyList<string> SiloOnlyKeys =
         ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths",
@@ -32,7 +35,7 @@ internal static class SiloSettings
         var settings = clustering.AsEnumerable(makePathsRelative: true)
             .Where(static setting => !SiloOnlyKeys.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
         Add(nameof(GossipOptions.ClusterName), application["Orleans:ClusterId"]);
-        Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? "default"); // the default of Orleans
+        Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? DefaultServiceId);
         Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
         Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
         return settings.Where(static setting => setting.Value is not null)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace Gossip.Tool;
 
-/// <summary>Diagnoses why a cluster does not form or work. It contacts only the configured seeds and the members that they report.</summary>
+/// <summary>Diagnoses why a cluster does not form or work. It contacts only the seeds, or else the usual local ports, and their members.</summary>
 internal static class DoctorVerb
 {
     public static Command Create() => new Verb(
@@ -63,12 +63,17 @@ internal static class DoctorVerb
             yield return finding;
         }
 
-        if (seeds.Count == 0)
+        if (seeds.Count == 0 && seedFindings.Count > 0)
         {
             yield break;
         }
 
         var node = await call.Nodes.GetNodeAsync(call.Token);
+        if (call.Nodes.ReadOptions(static _ => { }).ServiceId is var serviceId && serviceId != options.ServiceId)
+        {
+            yield return new("names", Verdict.Note, $"The members' ServiceId is '{serviceId}', as in Orleans silos. Other nodes must set it to join.");
+        }
+
         foreach (var finding in await SeedCheck.JoinAsync(node, seeds, call.Token))
         {
             yield return finding;

@@ -65,10 +65,25 @@ internal static class RecoverVerb
                 .Select(copy => new Copy(copy.Node, copy.Epoch, copy.Revision, copy.Ballot, copy.Digest, copy.Version, copy.Age, register)));
     }
 
+    /// <summary>Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a voter.</summary>
+    private static async Task<GossipNode> StartVoterAsync(Call call)
+    {
+        var client = await call.OwnNodes.GetNodeAsync(call.Token); // unlike a member, it finds a cluster without configuration
+        return await call.OwnNodes.StartMemberAsync(Configure, static _ => { }, call.Token);
+
+        void Configure(GossipOptions options)
+        {
+            options.Table!.Votes = true;
+            if (options is { Seeds.Count: 0, SeedsFile: null } && client.View.Present.FirstOrDefault(static member => !member.IsLocal) is { } found)
+            {
+                options.Seeds.Add(MemberHelpers.Address(found));
+            }
+        }
+    }
+
     private static async Task<int> RecoverAsync(Call call, bool isLocksOnly)
     {
-        // Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a voter.
-        var node = await call.OwnNodes.StartMemberAsync(static options => options.Table!.Votes = true, static _ => { }, call.Token);
+        var node = await StartVoterAsync(call);
         if (isLocksOnly)
         {
             await OpenLockStoreAsync(call, node);

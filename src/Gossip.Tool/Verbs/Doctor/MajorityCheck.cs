@@ -10,7 +10,7 @@ internal static class MajorityCheck
     /// <param name="expectsTable">Whether the application's options have a table. Otherwise a cluster without one is fine.</param>
     public static async Task<IEnumerable<Finding>> RunAsync(Call call, GossipNode node, bool expectsTable)
     {
-        if (!node.View.Members.Any(static member => !member.IsLocal))
+        if (!MemberHelpers.SeesOthers(node))
         {
             return [];
         }

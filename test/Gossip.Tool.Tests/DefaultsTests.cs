@@ -1,0 +1,46 @@
+using Gossip.Packages.Tests;
+using Gossip.Tests.Node;
+using Xunit;
+
+namespace Gossip.Tool.Tests;
+
+/// <summary>The tool beside nodes that have the service id of an Orleans silo without configuration.</summary>
+[Real]
+public sealed class DefaultsTests
+{
+    private static readonly string Tool = Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll");
+
+    [Fact]
+    public async Task Doctor_without_options_examines_the_cluster_of_this_machine()
+    {
+        await using var network = await OwnNetwork.CreateAsync();
+        await using var alone = network.Start(Tool, "doctor");
+        Assert.Equal(ExitCode.Failed, await alone.WaitForExitAsync());
+        Assert.Contains("PROBLEM  seeds: No seed is configured", alone.Output, StringComparison.Ordinal);
+
+        await using var silo = network.Start(Tool, "agent", "-v", "-o", "BindAddress=127.0.0.1:11511", "-o", "ServiceId=default", "-o", "NodeId=ana");
+        await silo.WhenAsync("starts as the only member");
+        await using var doctor = network.Start(Tool, "doctor", "--timeout", "1m");
+
+        Assert.True(await doctor.WaitForExitAsync() == ExitCode.Success, doctor.Output);
+        Assert.Contains("ServiceId is 'default'", doctor.Output, StringComparison.Ordinal);
+        Assert.Contains("member ana at 127.0.0.1:11511", doctor.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Service_id_of_Orleans_is_used_unless_one_is_configured(bool isEncrypted)
+    {
+        string[] keys = isEncrypted ? [GossipKeys.Generate()] : [];
+        await using var nodes = new LocalCluster(options => Array.ForEach(keys, options.EncryptionKeys.Add));
+        var silo = await nodes.AddAsync(static options => options.ServiceId = "default");
+        string[] members = ["members", "-s", LocalCluster.Address(silo), "-c", nodes.Name, .. keys.Select(static key => $"--option=EncryptionKeys={key}")];
+
+        var found = await new ToolRun(members).EndAsync();
+        var other = await new ToolRun([.. members, "-o", "ServiceId=shop"]).EndAsync();
+
+        Assert.True(found.ExitCode == ExitCode.Success, found.ToString());
+        Assert.True(other.ExitCode == ExitCode.Unavailable, other.ToString());
+    }
+}
