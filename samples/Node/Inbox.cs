@@ -14,13 +14,15 @@ internal sealed class Inbox(GossipNode node) : IHostedService
 
     public string[] Received => [.. _received];
 
+    public ValueTask RecordAsync(string text)
+    {
+        _received.Enqueue(text);
+        return ValueTask.CompletedTask;
+    }
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _handler = node.Messages.Handle<Note>((note, _, _) =>
-        {
-            _received.Enqueue(note.Text);
-            return ValueTask.CompletedTask;
-        });
+        _handler = node.Messages.Handle<Note>((note, _, _) => RecordAsync(note.Text));
         return Task.CompletedTask;
     }
 

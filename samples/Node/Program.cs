@@ -31,9 +31,11 @@ app.MapHealthChecks("/health");
 app.MapHealthChecks("/ready", new() { Predicate = static check => check.Tags.Contains("ready") });
 app.MapHealthChecks("/live", new() { Predicate = static check => check.Tags.Contains("live") });
 app.MapGet("/status", NodeReport.ReadAsync);
-app.MapPost("/send", static async (string tag, string text, GossipNode node, CancellationToken cancellationToken) =>
+app.MapPost("/send", async (string tag, string text, GossipNode node, CancellationToken cancellationToken) =>
 {
-    var sent = await node.Messages.SendAsync(Target.Tag(tag), new Note(text), new SendOptions { Delivery = Delivery.Reliable }, cancellationToken);
+    var sent = app.Services.GetService<IGrainFactory>() is { } grains
+        ? await grains.GetGrain<ISenderGrain>(0).SendAsync(tag, text)
+        : await node.Messages.SendAsync(Target.Tag(tag), new Note(text), new SendOptions { Delivery = Delivery.Reliable }, cancellationToken);
     return sent.Targets.Select(static target => new SendReport(target.Target.Id.ToString(), target.Outcome.ToString(), target.Error));
 });
 app.MapPost(On, static (TableWork work) => work.IsOn = true);

@@ -1,17 +1,19 @@
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Containers.Tests;
 
-/// <summary>Tests Orleans silos in containers while grains are called.</summary>
+/// <summary>Tests Orleans silos in containers while grains are called, and send messages by tag.</summary>
 [Real]
 public sealed class SiloTests(NodeImage image) : ContainerTest(image)
 {
     private const int Silos = 3;
+    private const string Even = ContainerCluster.EvenTag;
 
     [Fact]
-    public async Task Grains_survive_silo_restarts_and_stay_activated_once()
+    public async Task Grains_and_messages_by_tag_survive_restarts_a_kill_and_a_partition()
     {
         var cluster = await StartAsync(Silos, static builder => builder
             .WithEnvironment("Silo", "true")
@@ -19,6 +21,7 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
             .WithEnvironment("Orleans__ClusterId", "containers")
             .WithEnvironment("Orleans__ServiceId", "containers"));
         await AwaitActiveAsync(cluster);
+        await AssertTagsRouteAsync(cluster);
         var calls = GrainCalls.Begin(cluster);
         foreach (var silo in cluster.Nodes)
         {
@@ -29,7 +32,9 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         }
 
         await cluster.Nodes[0].KillAsync(Token);
+        await cluster.AssertReachesAsync(cluster.Nodes[1], Even, cluster.Nodes[2]); // without waiting for the detection
         await AwaitActiveAsync(cluster);
+        await AssertTagsRouteAsync(cluster);
         await cluster.Nodes[0].StartAsync(Token);
         await AwaitActiveAsync(cluster);
         await calls.EndAsync();
@@ -40,6 +45,42 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
             var seen = await Task.WhenAll(cluster.Nodes.Select(silo => silo.TryCallAsync(key, Token)));
             Assert.Single(seen.Distinct());
             Assert.NotNull(seen[0]);
+        }
+
+        await AssertTagsRouteAsync(cluster);
+        await PartitionAsync(cluster);
+    }
+
+    /// <summary>Cuts off one of the two silos with the tag. Each side reaches its own, and the cut-off silo ends when it learns of its death.</summary>
+    private static async Task PartitionAsync(ContainerCluster cluster)
+    {
+        var obstacle = await PacketFilter.FindObstacleAsync();
+        Skipping.Unless(obstacle is null, $"Packets cannot be dropped here: {obstacle}");
+        await ContainerCluster.AwaitAsync(cluster.Nodes, static report => report.Table is { Acceptors: Silos, HasSeat: true, Diagnosis: "" });
+        var (tagged, sender, alone) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+
+        await PacketFilter.CutAsync([alone], [tagged, sender]);
+        await Task.WhenAll(cluster.AssertReachesAsync(sender, Even, tagged), cluster.AssertReachesAsync(alone, Even, alone));
+        await ContainerCluster.AwaitAsync([tagged, sender], static (node, token) => node.TrySilosAsync(token), static silos => silos.Count(static silo => silo.Status == "Active") == 2);
+        await cluster.AssertReachesAsync(sender, Even, tagged);
+
+        await PacketFilter.HealAsync(cluster.Nodes);
+        await alone.AwaitExitAsync(Token);
+        await alone.StartAsync(Token);
+        await AwaitActiveAsync(cluster);
+        await AssertTagsRouteAsync(cluster);
+    }
+
+    /// <summary>A grain on each running silo reaches exactly the running silos with the tag, whether or not its own has it.</summary>
+    private static async Task AssertTagsRouteAsync(ContainerCluster cluster)
+    {
+        var tagged = cluster.Nodes.Where(static (silo, index) => silo.IsRunning && int.IsEvenInteger(index)).ToArray();
+        await ContainerCluster.AwaitAsync([.. cluster.Running], report => report.Members
+            .Where(static member => member.State is not ("Dead" or "Left") && member.Tags.Contains(Even))
+            .Select(static member => member.Name).Order(StringComparer.Ordinal).SequenceEqual(tagged.Select(static silo => silo.Name)));
+        foreach (var sender in cluster.Running)
+        {
+            Assert.Equal(0, await cluster.AssertReachesAsync(sender, Even, tagged));
         }
     }
 

@@ -18,6 +18,7 @@ internal static class SiloRole
         builder.UseOrleans(silo =>
         {
             silo.UseGossipClustering(options => options.ReportDeaths = true);
+            silo.AddGossipHandler<SiloNote, SiloNoteHandler>();
 #pragma warning disable ORLEANSEXP003 // Orleans marks this grain directory as experimental
             silo.AddDistributedGrainDirectory();
 #pragma warning restore ORLEANSEXP003

@@ -22,7 +22,7 @@ internal sealed class ContainerCluster : IAsyncDisposable
     private const int Port = 7946;
 
     /// <summary>The timeout of every wait: many times the duration on an idle machine.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     /// <summary>How long a process has to end in order.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(15);

@@ -32,7 +32,6 @@ internal sealed class NodeContainer : IDisposable
         _http = new HttpClient(new SocketsHttpHandler { ConnectCallback = async (_, token) => await ConnectAsync(token), PooledConnectionLifetime = TimeSpan.Zero })
         {
             BaseAddress = new Uri("http://node"),
-            Timeout = AnswerPatience,
         };
     }
 
@@ -69,6 +68,10 @@ internal sealed class NodeContainer : IDisposable
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => EndAsync(Container.StopAsync(cancellationToken));
+
+    /// <summary>Waits until its process ends by itself.</summary>
+    public Task AwaitExitAsync(CancellationToken cancellationToken) =>
+        EndAsync(Container.GetExitCodeAsync(cancellationToken).WaitAsync(ContainerCluster.Patience, cancellationToken));
 
     public Task KillAsync(CancellationToken cancellationToken) => EndAsync(_engine.SignalAsync(Container, "KILL", cancellationToken));
 
@@ -133,9 +136,11 @@ internal sealed class NodeContainer : IDisposable
     private static async Task<T?> TryAskAsync<T>(Func<CancellationToken, Task<T?>> ask, CancellationToken cancellationToken)
         where T : class
     {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(AnswerPatience);
         try
         {
-            return await ask(cancellationToken);
+            return await ask(patience.Token);
         }
         catch (Exception e) when (e is HttpRequestException or IOException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
