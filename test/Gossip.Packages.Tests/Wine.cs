@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Packages.Tests;
 
-/// <summary>A Wine prefix of its own, with the programs Quickstart and Voter for <c>win-x64</c>. Disposal ends all processes of the prefix.</summary>
+/// <summary>A Wine prefix of its own, with the programs Tour and Voter for <c>win-x64</c>. Disposal ends all processes of the prefix.</summary>
 public sealed class Wine : IAsyncDisposable
 {
     private readonly Workshop _workshop = new();
@@ -55,21 +55,21 @@ public sealed class Wine : IAsyncDisposable
         Assert.True(exitCode == 0, $"Wine did not start:\n{await File.ReadAllTextAsync(Path.Combine(_programs, "boot.log"))}");
     }
 
-    /// <summary>The libraries are the same on every platform, so those of Quickstart's own build are used, and only the two programs are compiled.</summary>
+    /// <summary>The libraries are the same on every platform, so those of Tour's own build are used, and only the two programs are compiled.</summary>
     private async Task PublishAsync()
     {
         var samples = Path.Combine(Build.Checkout, "samples");
         var here = new DirectoryInfo(AppContext.BaseDirectory);
-        var built = Path.Combine(samples, "Quickstart", "bin", here.Parent!.Name, here.Name);
-        Assert.True(Directory.Exists(built), "Quickstart is not built. Build these tests with GOSSIP_LONG_TESTS=1.");
+        var built = Path.Combine(samples, "Tour", "bin", here.Parent!.Name, here.Name);
+        Assert.True(Directory.Exists(built), "Tour is not built. Build these tests with GOSSIP_LONG_TESTS=1.");
 
-        var quickstart = await WriteProjectAsync(
-            "Quickstart",
+        var tour = await WriteProjectAsync(
+            "Tour",
             $"""
-            <Compile Include="{samples}/Quickstart/**/*.cs;{samples}/Shared/Tour/*.cs" Exclude="{samples}/Quickstart/obj/**" />
+            <Compile Include="{samples}/Tour/**/*.cs;{samples}/Shared/Tour/*.cs" Exclude="{samples}/Tour/obj/**" />
             <Using Include="Samples" />
             """);
-        var voter = await WriteProjectAsync("Voter", $"""<Compile Include="{here.FullName}/Programs/Voter/Program.cs" /><ProjectReference Include="{quickstart}" />""");
+        var voter = await WriteProjectAsync("Voter", $"""<Compile Include="{here.FullName}/Programs/Voter/Program.cs" /><ProjectReference Include="{tour}" />""");
         await _workshop.SdkAsync(_programs, "publish", voter, "--output", _programs, "-maxcpucount:1");
 
         async Task<string> WriteProjectAsync(string name, string items)
@@ -91,7 +91,7 @@ public sealed class Wine : IAsyncDisposable
                     <NuGetAudit>false</NuGetAudit>
                   </PropertyGroup>
                   <ItemGroup>
-                    <Library Include="{built}/*.dll" Exclude="{built}/Quickstart.dll" />
+                    <Library Include="{built}/*.dll" Exclude="{built}/Tour.dll" />
                     <Reference Include="@(Library)" />
                     {items}
                   </ItemGroup>

@@ -10,10 +10,10 @@ namespace Gossip.Packages.Tests;
 public sealed class WineTests(Wine wine) : IClassFixture<Wine>
 {
     [Fact]
-    public async Task Quickstart_succeeds_in_every_step()
+    public async Task Tour_succeeds_in_every_step()
     {
         await wine.PrepareAsync();
-        await using var tour = wine.Start("Quickstart");
+        await using var tour = wine.Start("Tour");
         Assert.True(await tour.WaitForExitAsync(TimeSpan.FromMinutes(10)) == 0, tour.Output);
         Assert.Contains("✓ discover   ✓ metadata   ✓ route   ✓ broadcast   ✓ request   ✓ kill   ✓ restart   ✓ leave", tour.Output, StringComparison.Ordinal);
     }

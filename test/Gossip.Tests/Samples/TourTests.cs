@@ -7,12 +7,12 @@ namespace Gossip.Tests.Samples;
 [Collection(SamplesAlone.Name)]
 public sealed class TourTests
 {
-    private const string Quickstart = "Quickstart";
+    private const string Tour = "Tour";
     private const string Quorum = "Quorum";
     private const int Failure = 1;
     private const int UsageError = 2;
 
-    /// <summary><see cref="QuickstartTests"/> has the tour of the other sample.</summary>
+    /// <summary><see cref="NodeTourTests"/> has the tour of the other sample.</summary>
     [Fact]
     public async Task Quorum_tour_succeeds_in_every_step()
     {
@@ -22,9 +22,9 @@ public sealed class TourTests
     }
 
     [Theory]
-    [InlineData(Quickstart, "route")]
-    [InlineData(Quickstart, "restart")]
-    [InlineData(Quickstart, "leave")]
+    [InlineData(Tour, "route")]
+    [InlineData(Tour, "restart")]
+    [InlineData(Tour, "leave")]
     [InlineData(Quorum, "race")]
     [InlineData(Quorum, "return")]
     [InlineData(Quorum, "refuse")]
@@ -36,7 +36,7 @@ public sealed class TourTests
     }
 
     [Theory]
-    [InlineData(Quickstart)]
+    [InlineData(Tour)]
     [InlineData(Quorum)]
     public async Task Unknown_argument_prints_the_usage(string sample)
     {

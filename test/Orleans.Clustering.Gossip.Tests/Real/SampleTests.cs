@@ -12,18 +12,18 @@ namespace Orleans.Clustering.Gossip.Tests;
 [Long]
 public sealed partial class SampleTests
 {
-    private const string Cluster = "OrleansCluster";
+    private const string Quickstart = "Quickstart";
     private const string Complete = "OrleansComplete";
     private const string Configuration = "OrleansConfiguration";
-    private const int Failure = 1;
     private const int UsageError = 2;
 
     [Fact]
-    public async Task Cluster_sample_succeeds_in_every_step()
+    public async Task Quickstart_succeeds_in_every_step()
     {
-        var (exitCode, output) = await SampleProcess.RunAsync(Cluster);
+        var (exitCode, output) = await SampleProcess.RunAsync(Quickstart);
         Assert.True(exitCode == 0, output);
-        Assert.Contains("✓ start   ✓ call   ✓ place   ✓ send   ✓ kill   ✓ replace   ✓ again   ✓ stop", output, StringComparison.Ordinal);
+        Assert.Matches("(?s)✓ discover.*✓ metadata.*✓ route.*✓ kill", output);
+        Assert.Equal(["ana", "ben"], Regex.Matches(output, @"\w+(?= received: tea costs 3)").Select(static silo => silo.Value).Order());
     }
 
     [Fact]
@@ -35,19 +35,11 @@ public sealed partial class SampleTests
     }
 
     [Fact]
-    public async Task Cluster_sample_with_a_false_claim_fails()
-    {
-        var (exitCode, output) = await SampleProcess.RunAsync(Cluster, "--break", "send");
-        Assert.True(exitCode == Failure, output);
-        Assert.Contains("✗ send", output, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Killed_sample_leaves_no_silo_behind()
     {
-        await using var tour = SampleProcess.Start(Cluster);
-        await tour.WhenAsync(output => SiloRow().Count(output) == 3);
-        var silos = SiloRow().Matches(tour.Output).Select(row => int.Parse(row.Groups["process"].ValueSpan, CultureInfo.InvariantCulture)).ToArray();
+        await using var tour = SampleProcess.Start(Quickstart);
+        await tour.WhenAsync(output => ProcessId().Count(output) == 3);
+        var silos = ProcessId().Matches(tour.Output).Select(row => int.Parse(row.Groups["process"].ValueSpan, CultureInfo.InvariantCulture)).ToArray();
         tour.Kill();
         while (silos.Any(IsRunning))
         {
@@ -72,7 +64,7 @@ public sealed partial class SampleTests
     }
 
     [Theory]
-    [InlineData(Cluster)]
+    [InlineData(Quickstart)]
     [InlineData(Configuration)]
     public async Task Unknown_argument_prints_the_usage(string sample)
     {
@@ -81,9 +73,9 @@ public sealed partial class SampleTests
         Assert.Contains("Usage:", output, StringComparison.Ordinal);
     }
 
-    /// <summary>A row of the table with the process of each silo.</summary>
-    [GeneratedRegex(@"^│ (alpha|beta|gamma) +│ (?<process>\d+) +│", RegexOptions.Multiline)]
-    private static partial Regex SiloRow();
+    /// <summary>The process of a silo.</summary>
+    [GeneratedRegex(@"is process (?<process>\d+)")]
+    private static partial Regex ProcessId();
 
     private static bool IsRunning(int processId)
     {

@@ -1,4 +1,4 @@
-// A one-file script that registers its type as the README does, and stores a number and a type that it has not registered.
+// A one-file script that registers its type, and stores a number and a type that it has not registered.
 using Gossip;
 
 var options = new GossipOptions { ClusterName = "packages", BindAddress = "127.0.0.1:0", Table = new TableOptions { OperationTimeout = TimeSpan.FromMinutes(1) } };

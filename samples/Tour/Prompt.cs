@@ -1,7 +1,7 @@
 using Gossip;
-using Quickstart.Nodes;
+using Tour.Nodes;
 
-namespace Quickstart;
+namespace Tour;
 
 /// <summary>The prompt after the tour, to control the nodes by hand. Commands go to the current node, which <c>use</c> selects.</summary>
 internal sealed class Prompt(Cluster cluster, Screen screen)

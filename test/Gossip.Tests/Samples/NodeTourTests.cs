@@ -9,9 +9,9 @@ namespace Gossip.Tests.Samples;
 
 [Long]
 [Collection(SamplesAlone.Name)]
-public sealed partial class QuickstartTests
+public sealed partial class NodeTourTests
 {
-    private const string Sample = "Quickstart";
+    private const string Sample = "Tour";
 
     [Fact]
     public async Task Killed_tour_leaves_no_process_behind()

@@ -1,7 +1,7 @@
 using Gossip;
-using Quickstart.Nodes;
+using Tour.Nodes;
 
-namespace Quickstart.Tour;
+namespace Tour.Chapters;
 
 /// <summary>The steps in which nodes exchange messages.</summary>
 internal static class Messages

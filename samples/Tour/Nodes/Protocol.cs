@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Gossip;
 
-namespace Quickstart.Nodes;
+namespace Tour.Nodes;
 
 /// <summary>The settings of one node.</summary>
 internal sealed record NodeSettings(string Name, string ClusterName, string[] Tags, string BindAddress, string? Seed);

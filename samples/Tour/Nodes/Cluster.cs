@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 
-namespace Quickstart.Nodes;
+namespace Tour.Nodes;
 
 /// <summary>The three processes of the tour. Disposing it ends those that still run.</summary>
 internal sealed class Cluster : ProcessGroup<NodeProcess>
@@ -16,7 +16,7 @@ internal sealed class Cluster : ProcessGroup<NodeProcess>
     private readonly ConcurrentDictionary<string, string> _addresses = [];
 
     // A unique cluster name keeps concurrent tours apart, even if one tour reuses a port that another has released.
-    private readonly string _clusterName = string.Create(CultureInfo.InvariantCulture, $"quickstart-{Environment.ProcessId}");
+    private readonly string _clusterName = string.Create(CultureInfo.InvariantCulture, $"tour-{Environment.ProcessId}");
 
     /// <summary>The node that is the seed of the others.</summary>
     public NodeProcess Alpha => this["alpha"];

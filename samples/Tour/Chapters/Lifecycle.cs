@@ -1,8 +1,8 @@
 using System.Globalization;
 using Gossip;
-using Quickstart.Nodes;
+using Tour.Nodes;
 
-namespace Quickstart.Tour;
+namespace Tour.Chapters;
 
 /// <summary>The steps in which nodes crash, restart and leave.</summary>
 internal static class Lifecycle

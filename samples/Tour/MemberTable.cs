@@ -1,7 +1,7 @@
 using Gossip;
-using Quickstart.Nodes;
+using Tour.Nodes;
 
-namespace Quickstart;
+namespace Tour;
 
 /// <summary>Prints the members, as one node sees them.</summary>
 internal static class MemberTable

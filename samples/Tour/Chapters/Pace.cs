@@ -1,4 +1,4 @@
-namespace Quickstart;
+namespace Tour;
 
 /// <summary>Time limits.</summary>
 internal static class Pace

@@ -1,6 +1,6 @@
 using Gossip;
 
-namespace Quickstart.Nodes;
+namespace Tour.Nodes;
 
 /// <summary>
 /// Runs the program as a node. It starts a <see cref="GossipNode"/>, reports each change in its view of the cluster on standard output, and runs the

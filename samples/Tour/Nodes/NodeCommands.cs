@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Gossip;
 
-namespace Quickstart.Nodes;
+namespace Tour.Nodes;
 
 /// <summary>A message of the tour.</summary>
 internal sealed record Note(string Text);

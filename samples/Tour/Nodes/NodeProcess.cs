@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Quickstart.Nodes;
+namespace Tour.Nodes;
 
 /// <summary>A node in its own process, and what it has reported.</summary>
 internal sealed class NodeProcess(NodeSettings settings) : ChildProcess(settings.Name, JsonSerializer.Serialize(settings), Pace.Patience)

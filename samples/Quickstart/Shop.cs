@@ -1,0 +1,35 @@
+using Gossip;
+using Orleans.Clustering.Gossip;
+
+namespace Quickstart;
+
+[GenerateSerializer]
+internal sealed record PriceChanged(string Product, decimal Price);
+
+internal interface IProductGrain : IGrainWithStringKey
+{
+    Task<SendResult> SetPriceAsync(decimal price);
+
+    Task<string> GetSiloNameAsync();
+}
+
+/// <summary>Runs on a silo with the tag "shop", and sends each new price to all silos with the tag "web".</summary>
+[RequireTag("shop")]
+internal sealed class ProductGrain(IGossipMessaging messaging, IGossipMembers members) : Grain, IProductGrain
+{
+    // The grain's own silo may have the tag too. Without IncludingSelf(), it would be skipped.
+    public async Task<SendResult> SetPriceAsync(decimal price) =>
+        await messaging.SendAsync(Target.Tag("web").IncludingSelf(), new PriceChanged(this.GetPrimaryKeyString(), price));
+
+    public Task<string> GetSiloNameAsync() => Task.FromResult(members.View.Local.Name);
+}
+
+/// <summary>Handles the message on each silo that receives it. A web server would update its cache here.</summary>
+internal sealed class PriceHandler(IGossipMembers members) : IMessageHandler<PriceChanged>
+{
+    public ValueTask HandleAsync(PriceChanged message, MessageContext context, CancellationToken cancellationToken)
+    {
+        Console.WriteLine($"  {members.View.Local.Name} received: {message.Product} costs {message.Price}");
+        return ValueTask.CompletedTask;
+    }
+}
