@@ -34,7 +34,7 @@ public partial class DocumentationTests
         foreach (Match example in examples)
         {
             var program = Compiler.Parse(example.Groups["code"].Value);
-            var usings = Compiler.Usings(Template(text[..example.Index]), hasOrleans: page.Contains("rleans", StringComparison.Ordinal) || example.Value.Contains("UseOrleans", StringComparison.Ordinal));
+            var usings = Compiler.Usings(Template(text[..example.Index]), hasOrleans: page.Contains("rleans", StringComparison.Ordinal) || page.Contains("silo", StringComparison.Ordinal) || example.Value.Contains("UseOrleans", StringComparison.Ordinal));
             if (Errors(usings, program).Any()) // it needs the first one
             {
                 var line = text.AsSpan(0, example.Groups["code"].Index).Count('\n') + 1;

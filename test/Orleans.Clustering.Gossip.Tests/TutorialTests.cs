@@ -8,7 +8,6 @@ using Gossip;
 using Gossip.Node;
 using Gossip.Tests;
 using Gossip.Tests.Wire;
-using Microsoft.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -29,17 +28,17 @@ public sealed partial class TutorialTests
 
     [Fact]
     [Long]
-    public async Task Three_processes_share_the_work_and_continue_the_numbers_after_a_kill()
+    public async Task Three_silos_share_the_work_and_continue_the_numbers_after_a_kill()
     {
         await using var shop = new Shop();
-        foreach (var name in Command().Matches(Page).Select(static command => command.Groups["name"].Value).Distinct(StringComparer.Ordinal))
+        foreach (Match command in Command().Matches(Page))
         {
-            await shop.StartAsync(name);
+            await shop.StartAsync(command.Groups["name"].Value, command.Groups["arguments"].Value.Split(' '));
         }
 
         Assert.Equal(3, shop.Nodes.Count);
-        await shop.WhenAsync(() => shop.Invoices("Mailed").DistinctBy(static invoice => invoice.Node).Count() == 3);
-        await shop.WhenAsync(() => shop.Nodes.Values.Any(static node => ThreeVoters().IsMatch(node.Output)));
+        await shop.WhenAsync(() => shop.Invoices("Mailed").DistinctBy(static invoice => invoice.Node).Count() == 2);
+        await shop.WhenAsync(() => shop.Nodes.Values.SelectMany(static node => ThreeVoters().Matches(node.Output)).DistinctBy(static line => line.Value).Count() == 2);
 
         var leader = shop.Invoices("Created").MaxBy(static invoice => invoice.Number).Node;
         shop.Nodes[leader].Kill();
@@ -47,6 +46,7 @@ public sealed partial class TutorialTests
         var before = shop.Invoices("Created").ToArray();
         await shop.WhenAsync(() => shop.Invoices("Created").Except(before).Any(created => shop.Invoices("Mailed").Any(mailed => mailed.Number == created.Number)));
 
+        Assert.DoesNotContain(shop.Invoices("Mailed"), static invoice => invoice.Node == "cy");
         Assert.Distinct(shop.Invoices("Created").Select(static invoice => invoice.Number));
         Assert.Distinct(shop.Invoices("Mailed").Select(static invoice => invoice.Number));
     }
@@ -78,7 +78,7 @@ public sealed partial class TutorialTests
             var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
             builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Block("json"))))
                 .AddInMemoryCollection(service.Environment.Select(static pair => KeyValuePair.Create(pair.Key.Replace("__", ":", StringComparison.Ordinal), (string?)pair.Value)))
-                .AddCommandLine([service.Command]);
+                .AddCommandLine(service.Command.Split(' '));
             builder.Services.AddSingleton<ILoggerProvider>(warnings);
             builder.AddGossip();
             using var host = builder.Build();
@@ -95,13 +95,13 @@ public sealed partial class TutorialTests
 
     private static string Block(string language) => Page.Split($"```{language}\n")[1].Split("```")[0];
 
-    [GeneratedRegex(@"^dotnet run --no-build --Gossip:NodeId=(?<name>\w+)", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^dotnet run --no-build (?<arguments>--Gossip:NodeId=(?<name>\w+).*)", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Command();
 
     [GeneratedRegex(@"(?<verb>\w+) invoice (?<number>\d+)", RegexOptions.ExplicitCapture)]
     private static partial Regex Invoice();
 
-    [GeneratedRegex(@"lock store's voters are now epoch \d+ \[\S+ \S+ \S+\]")]
+    [GeneratedRegex(@"(table|lock store)(?= is now kept by these voters: \w+, \w+, \w+)")]
     private static partial Regex ThreeVoters();
 
     [GeneratedRegex(@" Gossip\[(?<id>\d+)\] (?<text>.+)", RegexOptions.ExplicitCapture)]
@@ -132,23 +132,23 @@ public sealed partial class TutorialTests
         /// <summary>Only keeps the test from hanging.</summary>
         private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
-        private readonly string _folder = Directory.CreateTempSubdirectory("gossip-tutorial-").FullName;
+        private readonly ExampleProgram _program = new("docs/tutorial.md");
         private readonly string _key = GossipKeys.Generate();
         private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
         private string? _seed;
 
         public Dictionary<string, TestProcess> Nodes { get; } = new(StringComparer.Ordinal);
 
-        public async Task StartAsync(string name)
+        public async Task StartAsync(string name, string[] arguments)
         {
             var address = $"127.0.0.1:{FreePorts.Find(1)[0]}";
             if (_seed is null)
             {
                 _seed = address;
-                Build();
+                await File.WriteAllTextAsync(Path.Combine(_program.Folder, "appsettings.json"), Block("json"));
             }
 
-            var start = new ProcessStartInfo("dotnet", ["Shop.dll", $"--Gossip:NodeId={name}", $"--Gossip:BindAddress={address}", $"--Gossip:Seeds={_seed}"]) { WorkingDirectory = _folder };
+            var start = new ProcessStartInfo("dotnet", [_program.Dll, .. arguments, $"--Gossip:BindAddress={address}", $"--Gossip:Seeds={_seed}"]) { WorkingDirectory = _program.Folder };
             start.Environment["Gossip__EncryptionKeys__0"] = _key;
             Nodes[name] = TestProcess.Start(start, line => _lines.Writer.TryWrite(line));
             await Nodes[name].WhenAsync("Application started");
@@ -180,19 +180,7 @@ public sealed partial class TutorialTests
                 await node.DisposeAsync();
             }
 
-            Directory.Delete(_folder, recursive: true);
-        }
-
-        /// <summary>Does the work of <c>dotnet build</c> in a fraction of its time. The host's assemblies come from the framework of ASP.NET Core.</summary>
-        private void Build()
-        {
-            Assert.True(Compiler.Compile(Compiler.Usings("worker", hasOrleans: false), Compiler.Parse(Block("csharp"))).Emit(Path.Combine(_folder, "Shop.dll")).Success);
-            File.WriteAllText(Path.Combine(_folder, "appsettings.json"), Block("json"));
-            File.Copy(Path.ChangeExtension(typeof(Shop).Assembly.Location, ".runtimeconfig.json"), Path.Combine(_folder, "Shop.runtimeconfig.json"));
-            foreach (var library in Directory.GetFiles(AppContext.BaseDirectory, "MessagePack*.dll").Append(typeof(GossipNode).Assembly.Location))
-            {
-                File.Copy(library, Path.Combine(_folder, Path.GetFileName(library)));
-            }
+            _program.Dispose();
         }
     }
 }
