@@ -13,10 +13,9 @@ using Quickstart;
 
 if (args is ["ben" or "cy", .. var settings])
 {
-    using var copy = await ShopSilo.StartAsync(settings);
+    await ShopSilo.StartAsync(settings);
     await Copies.WaitForStopAsync();
-    await copy.StopAsync();
-    return 0;
+    return 0; // the sample is over, so no silo is left to hand grains to
 }
 
 if (args.Length > 0)

@@ -23,6 +23,8 @@ internal sealed class ExampleProgram : IDisposable
         Assert.True(result.Success, string.Join('\n', result.Diagnostics));
 
         File.Copy(Path.ChangeExtension(Tests, ".runtimeconfig.json"), Path.ChangeExtension(Dll, ".runtimeconfig.json"));
+        var dependencies = File.ReadAllText(Path.ChangeExtension(Tests, ".deps.json"));
+        File.WriteAllText(Path.ChangeExtension(Dll, ".deps.json"), dependencies.Replace(Path.GetFileNameWithoutExtension(Tests), "example", StringComparison.Ordinal));
         foreach (var library in Directory.GetFiles(AppContext.BaseDirectory, "*.dll").Except([Tests]))
         {
             File.Copy(library, Path.Combine(Folder, Path.GetFileName(library)));

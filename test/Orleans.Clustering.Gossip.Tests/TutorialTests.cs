@@ -150,6 +150,9 @@ public sealed partial class TutorialTests
 
             var start = new ProcessStartInfo("dotnet", [_program.Dll, .. arguments, $"--Gossip:BindAddress={address}", $"--Gossip:Seeds={_seed}"]) { WorkingDirectory = _program.Folder };
             start.Environment["Gossip__EncryptionKeys__0"] = _key;
+            start.Environment["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1";
+            start.Environment["Orleans__Endpoints__SiloPort"] = $"{FreePorts.Find(1)[0]}";
+            start.Environment["Orleans__Endpoints__GatewayPort"] = $"{FreePorts.Find(1)[0]}";
             Nodes[name] = TestProcess.Start(start, line => _lines.Writer.TryWrite(line));
             await Nodes[name].WhenAsync("Application started");
         }
