@@ -47,12 +47,18 @@ public sealed partial class DocumentedSettingsTests
 
     private static void Check(string json)
     {
-        var isSilo = JsonElement.Parse(json).EnumerateObject().Single() is { Name: "Orleans" };
+        var sections = JsonElement.Parse(json).EnumerateObject().Select(static section => section.Name).ToList();
+        Assert.Empty(sections.Except(["Orleans", "Gossip", "Logging"]));
+        var isSilo = sections.Contains("Orleans");
         using var warnings = new Warnings();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)));
         builder.Services.AddSingleton<ILoggerProvider>(warnings);
-        if (isSilo)
+        if (isSilo && sections.Contains("Gossip"))
+        {
+            builder.UseOrleans(static silo => silo.UseGossipClustering());
+        }
+        else if (isSilo)
         {
             builder.UseOrleans();
         }
