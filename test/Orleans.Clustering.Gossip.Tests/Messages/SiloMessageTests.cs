@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using Gossip;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Configuration;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
