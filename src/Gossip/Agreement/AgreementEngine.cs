@@ -105,7 +105,7 @@ internal sealed class AgreementEngine
     /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
     private bool NeedsPeriodicCheck =>
         Configuration is null || IsVoter || (_leaving.HasBegun && !MayStop) || IsLeading || _succession.Loss.IsProven || _succession.Loss.IsFinal
-            || _recovery.Search is not null || _recovery.List is not null;
+            || _recovery.Search is not null || _recovery.List is not null || _succession.Ended.IsWatching;
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)

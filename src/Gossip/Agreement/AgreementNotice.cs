@@ -76,6 +76,10 @@ internal sealed partial record AgreementNotice
     [Field(40)]
     public bool IsDamaged { get; init; }
 
+    /// <summary>The identity of the loopback interface on which a node without seeds and addresses listens, and otherwise empty.</summary>
+    [Field(41, IsOptional = true)]
+    public Guid Loopback { get; init; }
+
     /// <summary>The number of times that the store has been opened. If there are two copies of a store, the one with the lower count is outdated.</summary>
     public long OpenCount { get; init; }
 

@@ -65,14 +65,18 @@ internal static class NodeSetup
         MissingVotersHint = directory?.MissingVotersHint ?? "",
     };
 
-    public static BootstrapPlan CreateBootstrapPlan(GossipOptions options, TableOptions table, in NodeEndpoint advertised) => options.Client
-        ? BootstrapPlan.Never
-        : TableBootstrap.CreatePlan(
+    public static BootstrapPlan CreateBootstrapPlan(GossipOptions options, TableOptions table, in NodeEndpoint advertised)
+    {
+        var plan = options.Client ? BootstrapPlan.Never : TableBootstrap.CreatePlan(
             table,
             [.. options.Seeds],
             options.HasSeedProviders,
             advertised,
             usesDevelopmentDefaults: !options.WebOnly && options.BindAddress is null && options.GuessesSeeds());
+        return plan.Kind == BootstrapKind.Developer && options.AdvertiseAddress is null
+            ? plan with { Loopback = options.Machine?.Loopback ?? new MachineLoopback() }
+            : plan;
+    }
 
     public static List<FactChange> GetInitialFacts(GossipOptions options, string? name, NodeDirectory? directory)
     {

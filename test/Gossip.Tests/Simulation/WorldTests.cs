@@ -13,6 +13,10 @@ public sealed class WorldTests
     public Task Random_deployments_violate_no_rule() => PlayAsync($"deployments 1 {LongAttribute.Size(sample: 10, whole: 100)}");
 
     [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Either_of_two_nodes_on_one_machine_may_be_killed() => PlayAsync($"laptops 1 {LongAttribute.Size(sample: 2, whole: 20)}");
+
+    [Fact]
     [Long(IsPatient = true)]
     public async Task Seed_gives_the_same_run_in_another_process_and_after_other_seeds()
     {

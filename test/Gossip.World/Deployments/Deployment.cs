@@ -46,6 +46,7 @@ internal sealed class Deployment
     public static async Task<Deployment> StartAsync(NodeWorld world, Layout layout, Action<IServiceCollection>? addServices = null)
     {
         world.Note($"{layout}");
+        world.Network.IsLaptop = layout.IsLaptop;
         var deployment = new Deployment(world, layout, addServices);
         await deployment.ScaleAsync(layout.Nodes);
         await Recovery.DemandWorkingAsync(deployment);
@@ -168,16 +169,16 @@ internal sealed class Deployment
 
     private void Configure(GossipOptions options, bool isClient)
     {
-        (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = Layout.Seeds == 0 && !isClient ? Layout.Nodes : 0 });
+        (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = Layout.IsListedByPlatform && !isClient ? Layout.Nodes : 0 });
         options.EncryptionKeys.Add(_key);
         foreach (var seed in Enumerable.Range(1, Layout.Seeds))
         {
-            options.Seeds.Add($"{NodeNetwork.AddressOf(seed)}");
+            options.Seeds.Add($"{World.Network.AddressOf(seed)}");
         }
 
-        if (Layout.Seeds == 0)
+        if (Layout.IsListedByPlatform)
         {
-            options.SeedProviders.Add(SeedProvider.From(_ => new([.. Wanted.Select(static instance => $"{NodeNetwork.AddressOf(instance.Machine)}")])));
+            options.SeedProviders.Add(SeedProvider.From(_ => new([.. Wanted.Select(instance => $"{World.Network.AddressOf(instance.Machine)}")])));
         }
     }
 

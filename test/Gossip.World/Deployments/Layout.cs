@@ -4,7 +4,11 @@ namespace Gossip.World;
 /// <param name="Nodes">The number of members at the start.</param>
 /// <param name="Seeds">How many of the first machines are the seeds. With 0, the platform lists all instances, and <c>InitialNodes</c> is set.</param>
 /// <param name="Directories">Which instances have a data directory.</param>
-internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Directories.None);
+/// <param name="IsLaptop">Whether all instances run on one machine, without seeds or addresses.</param>
+internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Directories.None, bool IsLaptop = false)
+{
+    public bool IsListedByPlatform => Seeds == 0 && !IsLaptop;
+}
 
 internal enum Directories
 {

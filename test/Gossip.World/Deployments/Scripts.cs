@@ -19,6 +19,12 @@ internal static class Scripts
         ["client-outlives-cluster"] = On(new(3, Seeds: 1), ReplaceAllBesideClientAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
+        ["laptop-voter-killed"] = On(Laptop.Two, Laptop.KillVoterAsync),
+        ["laptop-voter-paused-and-killed"] = On(Laptop.Two, Laptop.PauseAndKillVoterAsync),
+        ["laptop-firewall"] = On(Laptop.Two, Laptop.RejectAsync),
+        ["laptop-forwarded-port"] = Laptop.EndForwarderAsync,
+        ["laptop-voter-with-directory"] = On(Laptop.Two with { Directories = Directories.All }, Laptop.RestartDurableVoterAsync),
+        ["laptop-paused-survivor"] = On(Laptop.Two, Laptop.PauseSurvivorAsync),
     };
 
     /// <summary>Plays a story on a settled cluster, which must work afterwards without a person.</summary>

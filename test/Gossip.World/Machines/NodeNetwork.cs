@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Gossip.Primitives;
 using Gossip.Transport;
@@ -31,7 +32,20 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>The share of the datagrams that are lost.</summary>
     public double Loss { get; set; }
 
-    public static NodeEndpoint AddressOf(int machine) => NodeEndpoint.FromIpv4(FirstAddress + (uint)machine, GossipAddress.DefaultPort);
+    /// <summary>Whether the numbers stand for ports on the loopback interface of one machine, and nodes have no options for addresses.</summary>
+    public bool IsLaptop { get; set; }
+
+    /// <summary>The ports of a laptop that are forwarded to another machine. They look free, as they are when the forwarder has ended.</summary>
+    public HashSet<int> Forwarded { get; } = [];
+
+    /// <summary>Whether a cut refuses dials, as a firewall can.</summary>
+    public bool Rejects { get; set; }
+
+    public NodeEndpoint AddressOf(int machine) => IsLaptop
+        ? NodeEndpoint.From(IPAddress.Loopback, (ushort)(GossipAddress.DefaultPort + machine - 1))
+        : NodeEndpoint.FromIpv4(FirstAddress + (uint)machine, GossipAddress.DefaultPort);
+
+    public bool IsFree(NodeEndpoint address) => !_listening.ContainsKey(MachineOf(address)) || Forwarded.Contains(MachineOf(address));
 
     public void Listen(ProcessTransport process) => _listening.Add(process.Machine, process);
 
@@ -102,14 +116,14 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     public async ValueTask<IByteLink> DialAsync(ProcessTransport from, NodeEndpoint address, CancellationToken cancellationToken)
     {
         var to = MachineOf(address);
-        while (IsCut(from.Machine, to) || IsCut(to, from.Machine) || _walls.Contains((from.Machine, to)))
+        while (!Rejects && (IsCut(from.Machine, to) || IsCut(to, from.Machine) || _walls.Contains((from.Machine, to))))
         {
             counts.Count(Happening.DialLost);
             await Task.Delay(DialRetry, from.Time, cancellationToken);
         }
 
         await Task.Delay(TimeSpan.FromMilliseconds(1) + Delay() + Delay(), from.Time, cancellationToken);
-        if (from.IsUnplugged || !_listening.TryGetValue(to, out var listener))
+        if (from.IsUnplugged || (Rejects && IsCut(from.Machine, to)) || !_listening.TryGetValue(to, out var listener))
         {
             counts.Count(Happening.DialRefused);
             throw new SocketException((int)SocketError.ConnectionRefused);
@@ -123,5 +137,5 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         return line.Near;
     }
 
-    private static int MachineOf(NodeEndpoint address) => (int)(address.Ipv4Bits - FirstAddress);
+    private int MachineOf(NodeEndpoint address) => IsLaptop ? address.Port - GossipAddress.DefaultPort + 1 : (int)(address.Ipv4Bits - FirstAddress);
 }

@@ -1,10 +1,11 @@
+using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Transport;
 
 namespace Gossip.World;
 
 /// <summary>The port of a process. Connections run through the library's own framing, queues and timeouts, on simulated links.</summary>
-internal sealed class ProcessTransport : ITransport, IVirtualNetwork
+internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
 {
     private readonly NodeNetwork _network;
     private readonly SocketTransport _connections;
@@ -21,13 +22,17 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork
 
     public ProcessTime Time { get; }
 
-    public NodeEndpoint LocalEndpoint => NodeNetwork.AddressOf(Machine);
+    public NodeEndpoint LocalEndpoint => _network.AddressOf(Machine);
 
     public bool StreamOnly { get; set; }
 
     public bool Listens { get; set; }
 
     public bool IsUnplugged { get; private set; }
+
+    Guid ILoopback.Id => new(_network.Forwarded.Contains(Machine) ? Machine : -1, 0, 0, new byte[8]);
+
+    bool ILoopback.IsFree(NodeEndpoint address) => _network.IsFree(address);
 
     public ITransport Bind(NodeEndpoint endpoint) => this;
 

@@ -99,7 +99,7 @@ internal sealed class MessagingRun
             (options.Profile, options.TcpOnly, options.AllowPlaintext, options.Messaging, options.Table) = (GossipProfile.Local, true, true, _options, null);
             foreach (var seed in Enumerable.Range(0, _processes.Length).Where(seed => seed != machine))
             {
-                options.Seeds.Add($"{NodeNetwork.AddressOf(seed)}");
+                options.Seeds.Add($"{_world.Network.AddressOf(seed)}");
             }
         });
         _receivers.AddTo(process.Node);

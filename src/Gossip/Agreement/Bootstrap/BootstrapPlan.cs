@@ -39,4 +39,7 @@ internal sealed record BootstrapPlan(BootstrapKind Kind, ImmutableArray<NodeEndp
 
     /// <summary>For <see cref="BootstrapKind.Alone"/>: addresses or names of nodes that may know a register, and are therefore asked first.</summary>
     public ImmutableArray<string> Seeds { get; init; } = [];
+
+    /// <summary>For <see cref="BootstrapKind.Developer"/>: the interface on which the node itself has bound its advertised address. Otherwise null.</summary>
+    public ILoopback? Loopback { get; init; }
 }

@@ -5,7 +5,7 @@ namespace Gossip.Agreement;
 /// <summary>
 /// Determines whether a register can never decide again, because a majority of its current acceptors is lost for good. Only an acceptor's own node can prove
 /// that the acceptor is lost. The node does so by reporting a different store, or by leaving while its store is only in memory. A node that is merely
-/// unreachable proves nothing. Pure (no I/O or clocks).
+/// unreachable proves nothing, but see <see cref="EndedProcesses"/>. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="Lost">The acceptors that are provably lost.</param>
 /// <param name="IsProven">Whether the provably lost acceptors are a majority.</param>

@@ -10,6 +10,8 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
 
     public QuorumLossMonitor Loss { get; } = new(context.Setup.SuccessionTiming, context.Setup.Name);
 
+    public EndedProcesses Ended { get; } = new(context);
+
     /// <summary>The search for the copy that the successor starts from, while one is running.</summary>
     public RegisterCopySearch? Search { get; private set; }
 
@@ -43,7 +45,7 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
         // only while no majority is present.
         var hasVotedForSuccessor = context.VotesForSuccessor && context.Acceptor.PreviousValue is { } before
             && before.Lineage.Incarnation == context.Lineage.Incarnation && before.Configuration.Epoch == configuration.Epoch && !context.IsQuorate;
-        var loss = QuorumLoss.Assess(configuration, context.Lineage.Incarnation, context.Setup.Acceptor, context.Peers, context.IsDamaged);
+        var loss = QuorumLoss.Assess(configuration, context.Lineage.Incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.IsDamaged);
         if (Loss.Update(now, context.Lineage.Incarnation, loss, hasVotedForSuccessor))
         {
             context.Report(AgreementEventKind.Lost, $"{context.Lineage}, {configuration}, lost stores {string.Join(", ", loss.Lost)}");

@@ -55,15 +55,15 @@ internal sealed class AddressPlan : IDisposable
         {
             if (options.Network is { } network)
             {
-                var address = GossipAddress.ParseBind(options.BindAddress!);
-                var endpoint = NodeEndpoint.From(address.Ip!, (ushort)address.Port);
+                var address = GossipAddress.ParseBind(options.BindAddress ?? $"{IPAddress.Loopback}");
+                var bound = network.Bind(NodeEndpoint.From(address.Ip!, (ushort)address.Port));
                 return new AddressPlan(
-                    SocketTransport.Bind(new TransportOptions { BindEndpoint = endpoint, DialOnly = true }),
-                    network.Bind(endpoint),
+                    SocketTransport.Bind(new TransportOptions { BindEndpoint = bound.LocalEndpoint, DialOnly = true }),
+                    bound,
                     dialer,
                     tls,
-                    endpoint,
-                    [.. options.Seeds]);
+                    bound.LocalEndpoint,
+                    options.BindAddress is null ? GetSeeds(options, bound.LocalEndpoint) : [.. options.Seeds]);
             }
 
             var addresses = options.Client || options.WebOnly ? OwnAddress.None

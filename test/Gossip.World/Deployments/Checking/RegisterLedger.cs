@@ -32,6 +32,8 @@ internal sealed class RegisterLedger
     /// <summary>Whether the running nodes lack a majority of the stores of a register that has no successor.</summary>
     public bool LacksMajority => _registers.Values.Any(register => !register.HasSuccessor && !HasMajority(register));
 
+    public bool HasSuccessor => _registers.Values.Any(static register => register.HasSuccessor);
+
     public RegisterRecord this[Guid incarnation] => _registers[incarnation];
 
     public void Add(NodeProcess process) => _replicas.AddRange(new Replica(process, isTable: true), new Replica(process, isTable: false));
