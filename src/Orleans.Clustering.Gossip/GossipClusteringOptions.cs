@@ -16,7 +16,7 @@ namespace Orleans.Clustering.Gossip;
 public sealed class GossipClusteringOptions : GossipOptions
 {
     internal const int DefaultInitializationSeconds = 60;
-    internal const int DefaultReportSeconds = 5;
+    internal const int DefaultReportSeconds = 6;
 
     /// <summary>
     /// Creates options with <see cref="GossipOptions.Table"/> already set, because every silo needs the table. It also sets
@@ -31,15 +31,23 @@ public sealed class GossipClusteringOptions : GossipOptions
     public TimeSpan InitializationTimeout { get; set; } = TimeSpan.FromSeconds(DefaultInitializationSeconds);
 
     /// <summary>
-    /// Whether unresponsive silos are reported to Orleans as dead, even though they may only be paused or cut off. If false, Orleans' own probes have to detect
-    /// them. Regardless of this option, a silo whose process has ended is reported once two silos have found that its ports refuse connections. In a cluster of
-    /// two silos, the survivor alone is enough. Default: false.
+    /// Whether silos that gossip has declared dead are reported to Orleans, although they may only be paused or cut off. If false, Orleans' own probes have to
+    /// detect them, which takes a minute or more. A silo with a debugger attached neither reports nor is reported. Regardless of all this, a silo whose process
+    /// has ended is reported once two silos have found that its ports refuse connections. In a cluster of two, the survivor is enough. Default: true.
     /// </summary>
-    public bool ReportDeaths { get; set; }
+    /// <remarks>
+    /// The default is false with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>, because a busy thread pool silences such links.
+    /// It is also false if <see cref="StopWithoutMajorityAfter"/> is too long to end a silo within <see cref="ReportDeathsAfter"/>.
+    /// </remarks>
+    public bool ReportDeaths
+    {
+        get => ConfiguredReportDeaths ?? (!WebOnly && Dialer is null && !(ReportDeathsAfter - MajorityWatch.LogFlushTime < StopWithoutMajorityAfter));
+        set => ConfiguredReportDeaths = value;
+    }
 
     /// <summary>
     /// With <see cref="ReportDeaths"/>, how long a silo that gossip has declared dead may take to recover before it is reported to Orleans. A garbage
-    /// collection or a virtual machine migration may only have paused the silo. Zero reports every death immediately. Must be at most one hour. Default: 5 s.
+    /// collection or a virtual machine migration may only have paused the silo. Zero reports every death immediately. Must be at most one hour. Default: 6 s.
     /// </summary>
     public TimeSpan ReportDeathsAfter { get; set; } = TimeSpan.FromSeconds(DefaultReportSeconds);
 
@@ -49,6 +57,9 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// exit in time. With Orleans' default probe settings, the maximum is 3 s. Default: null, which means that the silo keeps running.
     /// </summary>
     public TimeSpan? StopWithoutMajorityAfter { get; set; }
+
+    /// <summary>The value that the application gave <see cref="ReportDeaths"/>, or null.</summary>
+    internal bool? ConfiguredReportDeaths { get; private set; }
 
     /// <summary>
     /// Whether a client fails to start if none of the seeds' host names can be resolved. The gateway list provider makes this check, so that it is repeated

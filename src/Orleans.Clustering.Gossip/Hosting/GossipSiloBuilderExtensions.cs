@@ -39,6 +39,7 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<IHealthCheckParticipant>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<DeathVotes>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DeathReporter>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DebuggerWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, TableWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MajorityWatch>();
         services.AddHealthChecks().AddCheck<SiloHealthCheck>(SiloHealthCheck.Name, tags: [SiloHealthCheck.Tag]);

@@ -6,8 +6,8 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Reports dead silos to Orleans. When gossip suspects another silo, this silo tries to connect to the suspect's ports. If they all refuse, the suspect's
-/// process has ended, and this silo votes to declare it dead. A silo that is merely unresponsive may be paused or cut off, so by default it is left to Orleans'
-/// own probes. With <see cref="GossipClusteringOptions.ReportDeaths"/>, it is reported after <see cref="GossipClusteringOptions.ReportDeathsAfter"/>.
+/// process has ended, and this silo votes to declare it dead. A silo that is merely unresponsive may be paused or cut off, so it is reported
+/// only after a <see cref="DeathDelay"/>, and only with <see cref="GossipClusteringOptions.ReportDeaths"/>.
 /// </summary>
 /// <remarks>
 /// Two votes are enough, so silos start reporting two at a time, in the order of their addresses. Each silo keeps checking the suspect's ports until Orleans'
@@ -32,49 +32,17 @@ internal sealed partial class DeathReporter(
     /// </summary>
     private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromSeconds(4);
 
-    /// <summary>The timeout for reading the table. After a timeout, this silo assumes that it cannot reach a majority of the table's voters.</summary>
-    private static readonly TimeSpan TableReadTimeout = TimeSpan.FromSeconds(1);
-
     /// <summary>
     /// Keeps checking and reporting a suspected or dead member until Orleans shows its silo as dead, or until the member's gossip state changes. A change from
     /// suspected to dead ends this call, and <see cref="RunAsync"/> starts a new one.
     /// </summary>
     internal async Task ReportAsync(IClusterMembershipService membership, global::Gossip.ClusterMember suspect, SiloAddress address)
     {
-        var (start, pairIndex, endpoints) = (TimeProvider.System.GetTimestamp(), Rank(suspect) / ReportersAtOnce, DeathProof.EndpointsOf(address, suspect));
-        var reportsUnresponsive = options.Value.ReportDeaths && suspect.State == MemberState.Dead;
+        var pairIndex = Rank(suspect) / ReportersAtOnce;
         try
         {
             await Task.Delay(DelayPerPair * pairIndex, TimeProvider.System, Stopping).ConfigureAwait(false);
-            for (var pause = DelayPerPair; IsReportPending(); pause = pause * 2 < MaxCheckInterval ? pause * 2 : MaxCheckInterval)
-            {
-                // Report an unresponsive silo only while a majority is reachable. Otherwise Orleans would hold the report until it can
-                // write the table again, and could then declare a silo dead that was only cut off. After one failed read, this call
-                // reports the silo only if its ports refuse connections.
-                reportsUnresponsive = reportsUnresponsive && await silo.HasMajorityAsync(TableReadTimeout, Stopping).ConfigureAwait(false);
-                if (await DeathProof.AllRefuseConnectionsAsync(endpoints, Stopping).ConfigureAwait(false))
-                {
-                    LogReport(address);
-                    try
-                    {
-                        await votes.AddAsync(membership, address, Stopping).ConfigureAwait(false);
-                    }
-                    catch (GossipException e) when (!Stopping.IsCancellationRequested)
-                    {
-                        LogFailed(e, address); // the next check tries again
-                    }
-                }
-                else if (TimeUntilReport() <= TimeSpan.Zero && IsReportPending())
-                {
-                    LogReport(address);
-                    await membership.TryKill(address).ConfigureAwait(false);
-                }
-
-                await Task.Delay(
-                    TimeUntilReport() is var remaining && remaining > TimeSpan.Zero && remaining < pause ? remaining : pause * (pairIndex + 1),
-                    TimeProvider.System,
-                    Stopping).ConfigureAwait(false);
-            }
+            await Task.WhenAll(ReportEndAsync(), ReportSilenceAsync()).ConfigureAwait(false);
         }
         catch (Exception e) when (!Stopping.IsCancellationRequested)
         {
@@ -85,12 +53,33 @@ internal sealed partial class DeathReporter(
             // This silo is shutting down.
         }
 
-        // The time left before an unresponsive silo is reported. It is unlimited if such silos are not reported.
-        TimeSpan TimeUntilReport() => reportsUnresponsive ? options.Value.ReportDeathsAfter - TimeProvider.System.GetElapsedTime(start) : TimeSpan.MaxValue;
+        async Task ReportEndAsync()
+        {
+            for (var pause = DelayPerPair; IsReportPending(); pause = pause * 2 < MaxCheckInterval ? pause * 2 : MaxCheckInterval)
+            {
+                await VoteIfEndedAsync(membership, suspect, address).ConfigureAwait(false);
+                await Task.Delay(pause * (pairIndex + 1), TimeProvider.System, Stopping).ConfigureAwait(false);
+            }
+        }
+
+        async Task ReportSilenceAsync()
+        {
+            var delay = new DeathDelay(() => IsReportPending() && MayReportSilence(suspect), silo.HasMajorityAsync, TimeProvider.System);
+            for (var time = options.Value.ReportDeathsAfter; await delay.WaitAsync(time, Stopping).ConfigureAwait(false); time = DeathDelay.Step)
+            {
+                LogReport(address);
+                await membership.TryKill(address).ConfigureAwait(false);
+            }
+        }
 
         bool IsReportPending() =>
             IsStillSuspectedOrDead(suspect) && membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
     }
+
+    /// <summary>Whether a member's silence is enough to report it. A member without a gossip port is also silent while its thread pool is busy.</summary>
+    internal bool MayReportSilence(global::Gossip.ClusterMember suspect) =>
+        suspect.State == MemberState.Dead && options.Value.ReportDeaths && (suspect.Address.Port != 0 || options.Value.ConfiguredReportDeaths == true)
+        && !DebuggerWatch.IsDebugged(silo.Node.View.Find(suspect.Id) ?? suspect) && !DebuggerWatch.IsDebugged(silo.Node.View.Local);
 
     protected override async Task RunAsync()
     {
@@ -101,6 +90,22 @@ internal sealed partial class DeathReporter(
             {
                 _ = ReportAsync(membership, suspect, address);
             }
+        }
+    }
+
+    private async Task VoteIfEndedAsync(IClusterMembershipService membership, global::Gossip.ClusterMember suspect, SiloAddress address)
+    {
+        try
+        {
+            if (await DeathProof.AllRefuseConnectionsAsync(DeathProof.EndpointsOf(address, suspect), Stopping).ConfigureAwait(false))
+            {
+                LogReport(address);
+                await votes.AddAsync(membership, address, Stopping).ConfigureAwait(false);
+            }
+        }
+        catch (GossipException e) when (!Stopping.IsCancellationRequested)
+        {
+            LogFailed(e, address); // the next check tries again
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed partial class MajorityWatch(
     private const int MaxConsecutiveFailures = 4;
 
     /// <summary>The time that Orleans allows for flushing logs before it ends a process.</summary>
-    private static readonly TimeSpan LogFlushTime = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan LogFlushTime = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Gets the largest <see cref="GossipClusteringOptions.StopWithoutMajorityAfter"/> that still ends this silo before other silos can activate its
@@ -31,7 +31,7 @@ internal sealed partial class MajorityWatch(
         // Orleans votes a silo dead after NumMissedProbesLimit failed probes. The first one is not counted, because it can fail as soon as the silo is cut off,
         // without waiting for its timeout.
         var probeSeconds = GetMinProbeTimeout(membership).TotalSeconds * (membership.NumMissedProbesLimit - 1);
-        var earliestDeathSeconds = options.ReportDeaths ? Math.Min(probeSeconds, options.ReportDeathsAfter.TotalSeconds) : probeSeconds;
+        var earliestDeathSeconds = options.ConfiguredReportDeaths == true ? Math.Min(probeSeconds, options.ReportDeathsAfter.TotalSeconds) : probeSeconds;
         return TimeSpan.FromSeconds(Math.Min(earliestDeathSeconds, TimeSpan.SecondsPerDay)) - LogFlushTime;
     }
 

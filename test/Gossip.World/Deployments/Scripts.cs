@@ -19,6 +19,7 @@ internal static class Scripts
         ["client-outlives-cluster"] = On(new(3, Seeds: 1), ReplaceAllBesideClientAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
+        ["silences-of-three"] = On(new(3, Seeds: 3), Silences.PlayAsync),
         ["laptop-voter-killed"] = On(Laptop.Two, Laptop.KillVoterAsync),
         ["laptop-voter-paused-and-killed"] = On(Laptop.Two, Laptop.PauseAndKillVoterAsync),
         ["laptop-firewall"] = On(Laptop.Two, Laptop.RejectAsync),

@@ -8,9 +8,9 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>
-/// Tests silos that run but do not answer, because they are paused, starved of processor time, or cut off. None may be declared dead. Orleans' own
-/// probes are off, so each death comes from this library. <c>GOSSIP_FALSE_DEATHS</c> sets the number of runs, such as 100, or the first and the last
-/// one, such as 50-99.
+/// Tests silos that run but do not answer, because they are paused, starved of processor time, or cut off for up to 5 s. None may be declared dead.
+/// Orleans' own probes are off, so each death comes from this library. <c>GOSSIP_FALSE_DEATHS</c> sets the number of runs, such as 100, or the first and the
+/// last one, such as 50-99.
 /// </summary>
 [Collection(SamplesAlone.Name)]
 [Long]
@@ -22,6 +22,9 @@ public sealed class FalseDeathTests
 
     /// <summary>The index of the silo that can be cut off. It is a seed, and so a voter.</summary>
     private const int Remote = 2;
+
+    /// <summary>How long a silo's thread pool is blocked. A silo that is silent for so long is declared dead.</summary>
+    private const string BlockedSeconds = "12";
 
     private const double ShortestSeconds = 1;
     private const double LongestSeconds = 5;
@@ -52,6 +55,9 @@ public sealed class FalseDeathTests
             await trouble;
             await cluster.AwaitAsync(report => Lives(report, seed) && report is { Active: Silos, Acceptors: 3, Diagnosis: "" });
         }
+
+        await cluster.Silos[0].AskAsync<bool>(Verb.Block, Token, BlockedSeconds);
+        await cluster.AwaitAsync(report => Lives(report, last + 1) && report is { Active: Silos, Acceptors: 3, Diagnosis: "" });
 
         // The same silos still detect a real death.
         await cluster.KillAsync(cluster.Silos[0]);

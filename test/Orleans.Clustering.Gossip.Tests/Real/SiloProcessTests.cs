@@ -52,12 +52,12 @@ public sealed class SiloProcessTests
     public async Task Paused_silo_continues_or_stops_if_it_was_declared_dead()
     {
         Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
-        await using var cluster = await ProcessCluster.StartAsync(Silos, configure: static settings => settings with { ReportDeaths = true, MissedProbes = int.MaxValue });
+        await using var cluster = await ProcessCluster.StartAsync(Silos, configure: static settings => settings with { MissedProbes = int.MaxValue });
         var victim = await FindAsync(cluster, Role.InCharge);
         var address = (await victim.ReportAsync(Token)).Silo;
 
         await victim.SignalAsync("STOP");
-        await Task.Delay(TimeSpan.FromSeconds(4), Token); // less than ReportDeathsAfter
+        await Task.Delay(TimeSpan.FromSeconds(5), Token); // less than ReportDeathsAfter
         await victim.SignalAsync("CONT");
         await cluster.AwaitAsync(static report => report is { Active: Silos, Acceptors: Seats, Diagnosis: "" });
 

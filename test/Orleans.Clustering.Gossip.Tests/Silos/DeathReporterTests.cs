@@ -23,7 +23,7 @@ public sealed class DeathReporterTests
     }
 
     [Fact]
-    public async Task Silent_silo_is_reported_by_default_only_after_the_end_of_its_process()
+    public async Task Without_ReportDeaths_a_silent_silo_is_reported_only_after_its_end()
     {
         using var orleans = new Membership(isPaused: true);
         await ReportAsync(orleans, reportDeaths: false, TimeSpan.Zero, async _ =>
@@ -55,6 +55,31 @@ public sealed class DeathReporterTests
         using var orleans = new Membership(isPaused: true);
         var pause = TimeSpan.FromSeconds(1);
         Assert.InRange(await ReportAsync(orleans, reportDeaths: true, pause, _ => orleans.Killed), pause, TimeSpan.MaxValue);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Silence_is_not_reported_while_either_silo_has_a_debugger(int debugged)
+    {
+        await using var cluster = await Providers.StartAsync(2);
+        var (reporter, silo) = (cluster.Handle(0), cluster.Handle(debugged));
+        var silent = (await reporter.Node.WaitForMembersAsync(2, Token)).Find(cluster.Handle(1).Node.Id)! with { State = MemberState.Dead };
+        foreach (var isAttached in new[] { true, false })
+        {
+            await silo.Part<DebuggerWatch>().AnnounceAsync(isAttached);
+            await reporter.Node.WaitForViewAsync(view => DebuggerWatch.IsDebugged(view.Find(silo.Node.Id)!) == isAttached, Token);
+            Assert.Equal(!isAttached, reporter.Part<DeathReporter>().MayReportSilence(silent));
+        }
+    }
+
+    [Fact]
+    public async Task Silence_of_a_silo_without_a_gossip_port_is_not_reported_by_default()
+    {
+        await using var cluster = await Providers.StartAsync(1);
+        var silent = cluster.Handle(0).Node.View.Local with { State = MemberState.Dead, Address = new IPEndPoint(IPAddress.Any, 0) };
+
+        Assert.False(cluster.Handle(0).Part<DeathReporter>().MayReportSilence(silent));
     }
 
     /// <summary>Orleans would keep the report until the majority is back, and then declare a living silo dead.</summary>

@@ -72,7 +72,7 @@ public sealed class MajorityWatchTests
     [Theory]
     [InlineData(5, 3, false, 3)]
     [InlineData(5, 3, true, 3)]
-    [InlineData(20, 3, true, 3)] // ReportDeathsAfter is 5 s
+    [InlineData(20, 3, true, 4)] // ReportDeathsAfter is 6 s
     [InlineData(20, 3, false, 18)]
     [InlineData(5, 1, false, -2)] // no time is short enough
     public void Longest_time_ends_a_silo_before_others_activate_its_grains(int probeTimeout, int missedProbes, bool reportDeaths, int seconds) => Assert.Equal(
