@@ -25,7 +25,7 @@ internal static class Deaths
         return 0;
     }
 
-    private static double Median(List<double> samples)
+    public static double Median(List<double> samples)
     {
         double[] sorted = [.. samples.Order()];
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Orleans.Bench;
 using Orleans.Bench.Calls;
+using Orleans.Bench.Comparison;
 using Orleans.Bench.Silos;
 
 using var ended = new CancellationTokenSource();
@@ -19,6 +20,8 @@ switch (args)
         return await SiloHost.RunAsync(settings);
     case [GrainCalls.SiloArgument, var siloPort, var gatewayPort]:
         return await GrainCalls.RunSiloAsync(int.Parse(siloPort, CultureInfo.InvariantCulture), int.Parse(gatewayPort, CultureInfo.InvariantCulture));
+    case ["compare", var runs, .. var rows] when int.TryParse(runs, CultureInfo.InvariantCulture, out var count) && count > 0 && rows.All(Rows.Names.Contains):
+        return await new Rows(count, ended.Token).MeasureAsync(rows is [] ? Rows.Names : rows);
     case ["calls"]:
         return await GrainCalls.MeasureAsync(DefaultCallRuns, ended.Token);
     case ["calls", var runs] when int.TryParse(runs, CultureInfo.InvariantCulture, out var count) && count > 0:
@@ -33,6 +36,8 @@ switch (args)
         return await Starts.MeasureAsync(count, ended.Token);
     default:
         await Console.Error.WriteLineAsync("""
+            compare RUNS [kill] [host] [start] [tag]
+                             failures and starts beside Redis clustering, and messages beside a grain service; needs root
             deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)
             calls [RUNS]     grain calls between two processes, with 1, 64 and 512 under way (target 11)
             starts [SILOS]   the time until silos that start at once in this process see each other as active (target 15)

@@ -12,14 +12,19 @@ namespace Orleans.Bench.Silos;
 /// <param name="Address">The address of its gossip node.</param>
 /// <param name="Seeds">The nodes that make the table.</param>
 /// <param name="DataDirectory">The directory that keeps its part of the table over a restart, or null for none.</param>
-/// <param name="ReportDeaths">Whether gossip reports deaths to Orleans.</param>
 /// <param name="MissedProbes">How many of Orleans' own probes a silo may miss, or null for Orleans' default.</param>
 /// <param name="Network">The network namespace in which the process runs, or null for that of its parent.</param>
 internal sealed record SiloSettings(
-    string Name, string ClusterId, int SiloPort, int GatewayPort, string Address, string[] Seeds, string? DataDirectory = null, bool ReportDeaths = false, int? MissedProbes = null, string? Network = null)
+    string Name, string ClusterId, int SiloPort, int GatewayPort, string Address, string[] Seeds, string? DataDirectory = null, int? MissedProbes = null, string? Network = null)
 {
     /// <summary>The argument that starts a program as a silo. Its settings follow as JSON.</summary>
     public const string Argument = "--silo";
+
+    /// <summary>The key of the gossip node, or null. A silo with a key runs as in production, with metrics.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The address of the Redis server that keeps the table in place of gossip, or null.</summary>
+    public string? Redis { get; init; }
 }
 
 /// <summary>A command to a silo.</summary>
@@ -45,6 +50,21 @@ internal static class Verb
 
     /// <summary>Calls the grain with a key, and returns the address of its silo.</summary>
     public const string Call = "call";
+
+    /// <summary>Returns the number of active silos. Unlike a report, it needs no gossip node.</summary>
+    public const string Count = "count";
+
+    /// <summary>Calls a number of grains until each has answered, and returns the number of their silos.</summary>
+    public const string CallAll = "call-all";
+
+    /// <summary>Sends messages to all silos, a number at a time, and returns the rate.</summary>
+    public const string SendToTag = "send-to-tag";
+
+    /// <summary>Does the same with calls of a grain service.</summary>
+    public const string CallServices = "call-services";
+
+    /// <summary>Blocks the thread pool for a number of seconds.</summary>
+    public const string Block = "block";
 }
 
 /// <summary>The answer: a result, or an error.</summary>

@@ -2,13 +2,17 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Gossip;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Bench.Comparison;
+using Orleans.Placement;
 
 namespace Orleans.Bench.Silos;
 
 /// <summary>Runs the commands of a silo.</summary>
-internal sealed class SiloDesk(GossipNode node, ILocalSiloDetails silo, IClusterMembershipService membership, IMembershipTable table, IGrainFactory grains, DeathWatch deaths)
+internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo, IClusterMembershipService membership, IMembershipTable table, IGrainFactory grains, DeathWatch deaths)
 {
     private const int NoPort = 1;
+    private static readonly TimeSpan CallAgain = TimeSpan.FromMilliseconds(250);
     private static int _lastGeneration;
 
     public async Task<Answer> AnswerAsync(Command command)
@@ -30,12 +34,48 @@ internal sealed class SiloDesk(GossipNode node, ILocalSiloDetails silo, ICluster
         Verb.Read => (await table.ReadAllAsync(CancellationToken.None)).Version.Version,
         Verb.Write => await WriteAsync(),
         Verb.Call => await grains.GetGrain<IPlaceGrain>(long.Parse(command.Word, CultureInfo.InvariantCulture)).WhereAsync(),
+        Verb.Count => membership.CurrentSnapshot.Members.Values.Count(static member => member.Status == SiloStatus.Active),
+        Verb.CallAll => (await Task.WhenAll(Enumerable.Range(0, NumberOf(command)).Select(CallUntilAnsweredAsync))).Distinct(StringComparer.Ordinal).Count(),
+        Verb.SendToTag => await new PriceSender(services).SendToTagAsync(NumberOf(command)),
+        Verb.CallServices => await new PriceSender(services).CallServicesAsync(NumberOf(command)),
+        Verb.Block => BlockThreadPool(TimeSpan.FromSeconds(NumberOf(command))),
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),
     };
 
+    private static int NumberOf(Command command) => int.Parse(command.Word, CultureInfo.InvariantCulture);
+
+    private static bool BlockThreadPool(TimeSpan time)
+    {
+        const int MoreThanItGrows = 1000;
+        var end = Environment.TickCount64 + (long)time.TotalMilliseconds;
+        for (var i = 0; i < MoreThanItGrows; i++)
+        {
+            ThreadPool.QueueUserWorkItem(_ => Thread.Sleep((int)Math.Max(0, end - Environment.TickCount64)));
+        }
+
+        Thread.Sleep(time);
+        return true;
+    }
+
+    /// <summary>Calls again without waiting for Orleans' timeout of 30 s, which would hide the time of the recovery.</summary>
+    private async Task<string> CallUntilAnsweredAsync(int key)
+    {
+        while (true)
+        {
+            var (call, next) = (grains.GetGrain<IPlaceGrain>(key).WhereAsync(), Task.Delay(CallAgain));
+            await Task.WhenAny(call, next);
+            if (call.IsCompletedSuccessfully)
+            {
+                return await call;
+            }
+
+            await next;
+        }
+    }
+
     private async Task<SiloReport> ReportAsync()
     {
-        var status = await node.GetTableStatusAsync();
+        var status = await services.GetRequiredService<GossipNode>().GetTableStatusAsync();
         return new SiloReport(
             silo.SiloAddress.ToParsableString(),
             membership.CurrentSnapshot.Members.Values.ToDictionary(static member => member.SiloAddress.ToParsableString(), static member => member.Status.ToString()),
@@ -69,6 +109,7 @@ public interface IPlaceGrain : IGrainWithIntegerKey
 }
 
 /// <inheritdoc cref="IPlaceGrain"/>
+[RandomPlacement] // so that each silo gets some
 public sealed class PlaceGrain(ILocalSiloDetails silo) : Grain, IPlaceGrain
 {
     /// <inheritdoc/>

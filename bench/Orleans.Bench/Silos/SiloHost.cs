@@ -3,7 +3,11 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using OpenTelemetry;
+using OpenTelemetry.Metrics;
+using Orleans.Bench.Comparison;
 using Orleans.Configuration;
+using StackExchange.Redis;
 
 namespace Orleans.Bench.Silos;
 
@@ -15,9 +19,11 @@ internal static class SiloHost
     /// <summary>The time for an orderly stop. After it, the process ends all the same.</summary>
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(20);
 
-    public static async Task<int> RunAsync(string settings)
+    public static async Task<int> RunAsync(string json)
     {
-        using var host = Build(JsonSerializer.Deserialize<SiloSettings>(settings)!, logs: true);
+        var settings = JsonSerializer.Deserialize<SiloSettings>(json)!;
+        using var meters = settings.Key is null ? null : Sdk.CreateMeterProviderBuilder().AddMeter("Gossip").AddInMemoryExporter(new List<Metric>()).Build();
+        using var host = Build(settings, logs: true);
         using var ended = new CancellationTokenSource();
         var desk = new TaskCompletionSource<SiloDesk>(TaskCreationOptions.RunContinuationsAsynchronously);
         var serving = Task.Run(() => ServeAsync(desk.Task, ended));
@@ -33,19 +39,12 @@ internal static class SiloHost
     /// <param name="logs">Whether warnings are written to standard error.</param>
     public static IHost Build(SiloSettings settings, bool logs)
     {
-        var builder = Prepare(settings, logs, silo => silo
-            .Configure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = settings.MissedProbes ?? options.NumMissedProbesLimit)
-            .UseGossipClustering(options =>
-            {
-                options.BindAddress = settings.Address;
-                options.AllowPlaintext = settings.Network is not null; // one of its own, which no other machine reaches
-                options.Table!.DataDirectory = settings.DataDirectory;
-                options.ReportDeaths = settings.ReportDeaths;
-                foreach (var seed in settings.Seeds)
-                {
-                    options.Seeds.Add(seed);
-                }
-            }));
+        var builder = Prepare(settings, logs, silo =>
+        {
+            silo.Configure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = settings.MissedProbes ?? options.NumMissedProbesLimit);
+            silo.AddGrainService<PriceService>();
+            _ = settings.Redis is { } redis ? UseRedis(silo, redis) : UseGossip(silo, settings);
+        });
 
         // Added after Orleans, so that it starts when the silo is running.
         builder.Services.AddSingleton<DeathWatch>().AddHostedService(static services => services.GetRequiredService<DeathWatch>());
@@ -58,6 +57,25 @@ internal static class SiloHost
     /// </summary>
     public static IHost BuildForDevelopment(SiloSettings settings, int primaryPort) =>
         Prepare(settings, logs: false, silo => silo.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, primaryPort))).Build();
+
+    private static ISiloBuilder UseRedis(ISiloBuilder silo, string address) =>
+        silo.UseRedisClustering(options => options.ConfigurationOptions = ConfigurationOptions.Parse(address));
+
+    private static ISiloBuilder UseGossip(ISiloBuilder silo, SiloSettings settings) => silo.AddGossipHandler<PriceChanged, PriceHandler>().UseGossipClustering(options =>
+    {
+        options.BindAddress = settings.Address;
+        options.Table!.DataDirectory = settings.DataDirectory;
+        options.Tags.Add(PriceSender.Tag);
+        Array.ForEach(settings.Seeds, options.Seeds.Add);
+        if (settings.Key is { } key)
+        {
+            options.EncryptionKeys.Add(key);
+        }
+        else
+        {
+            options.AllowPlaintext = settings.Network is not null; // one of its own, which no other machine reaches
+        }
+    });
 
     private static HostApplicationBuilder Prepare(SiloSettings settings, bool logs, Action<ISiloBuilder> cluster)
     {

@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using System.Globalization;
+using Orleans.Bench.Silos;
+
+namespace Orleans.Bench.Comparison;
+
+/// <summary>Measures silos beside Microsoft's Redis clustering, and messages beside calls of a grain service. The two sides take turns.</summary>
+internal sealed class Rows(int runs, CancellationToken cancellationToken)
+{
+    private const int FailingSilos = 4;
+    private const int StartingSilos = 10;
+    private const int TaggedSilos = 5;
+    private const int WarmUps = 4;
+    private const string Grains = "100";
+
+    /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>
+    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
+
+    public static string[] Names { get; } = ["kill", "host", "start", "tag"];
+
+    public async Task<int> MeasureAsync(IEnumerable<string> names)
+    {
+        Console.WriteLine("| What | here | peer | ratio |\n|---|---:|---:|---:|");
+        foreach (var name in names)
+        {
+            await (name switch
+            {
+                "kill" => CompareAsync("silo killed, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: false)),
+                "host" => CompareAsync("host lost, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true)),
+                "start" => CompareAsync("ten silos start, until each sees all as active, s", isRate: false, (isPeer, _) => StartAsync(isPeer)),
+                _ => CompareMessagesAsync(),
+            });
+        }
+
+        return 0;
+    }
+
+    private async Task<double> FailAsync(bool usesRedis, int run, bool losesHost)
+    {
+        var victim = run % (FailingSilos - 1); // each voter in turn
+        await using var site = await Site.CreateAsync();
+        await site.StartAsync(FailingSilos, usesRedis, victim, cancellationToken);
+        var caller = site.Silos[^1];
+        if (await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains) != FailingSilos)
+        {
+            throw new InvalidOperationException("A silo got no grain, so its failure would show nothing. Measure again.");
+        }
+
+        await Task.Delay(Rest + TimeSpan.FromSeconds(5 * Random.Shared.NextDouble()), cancellationToken); // at a random phase of Orleans' probes
+        var clock = Stopwatch.StartNew();
+        await (losesHost ? site.CutAsync() : Task.CompletedTask);
+        await site.Silos[victim].KillAsync();
+        await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains);
+        return clock.Elapsed.TotalSeconds;
+    }
+
+    private async Task<double> StartAsync(bool usesRedis)
+    {
+        await using var site = await Site.CreateAsync();
+        return (await site.StartAsync(StartingSilos, usesRedis, remote: -1, cancellationToken)).TotalSeconds;
+    }
+
+    private async Task CompareMessagesAsync()
+    {
+        await using var site = await Site.CreateAsync();
+        await site.StartAsync(TaggedSilos, usesRedis: false, remote: -1, cancellationToken);
+        for (var i = 0; i < WarmUps; i++)
+        {
+            await SendAsync(isPeer: false, "64");
+            await SendAsync(isPeer: true, "64");
+        }
+
+        await CompareAsync("a message to five silos, 64 at a time, 1/s", isRate: true, (isPeer, _) => SendAsync(isPeer, "64"));
+        await CompareAsync("a message to five silos, one at a time, 1/s", isRate: true, (isPeer, _) => SendAsync(isPeer, "1"));
+
+        Task<double> SendAsync(bool isPeer, string atATime) => site.Silos[0].AskAsync<double>(isPeer ? Verb.CallServices : Verb.SendToTag, cancellationToken, atATime);
+    }
+
+    private async Task CompareAsync(string what, bool isRate, Func<bool, int, Task<double>> measure)
+    {
+        List<double> ours = [], theirs = [];
+        for (var run = 0; run < runs; run++)
+        {
+            ours.Add(await measure(false, run));
+            theirs.Add(await measure(true, run));
+            var load = (await File.ReadAllTextAsync("/proc/loadavg", cancellationToken)).Split(' ')[0];
+            await Console.Error.WriteLineAsync($"run {run + 1}: {Format(ours[^1])} and {Format(theirs[^1])}, at a load of {load}");
+        }
+
+        var ratio = Deaths.Median([.. ours.Zip(theirs, static (one, other) => one / other)]);
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {what} | {Describe(ours)} | {Describe(theirs)} | {ratio:0.00} |"));
+
+        string Describe(List<double> samples) => $"{Format(Deaths.Median(samples))} ({Format(isRate ? samples.Min() : samples.Max())})";
+
+        string Format(double value) => value.ToString(isRate ? "0" : "0.0", CultureInfo.InvariantCulture);
+    }
+}
