@@ -13,6 +13,8 @@ internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep
     private RegisterId _followedEpoch;
     private Configuration? _recordedConfiguration;
 
+    private bool HasNoCopy => context.Known is null && context.Acceptor is { Value: null, PreviousValue: null };
+
     /// <summary>
     /// Joins the register that <see cref="AgreementSetup.Origin"/> names, unless the store already knows a register. If this node is one of the first voters,
     /// it installs the initial value, which is the same on all of them.
@@ -198,7 +200,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep
     private bool TryPrepareSwitch(Lineage lineage, Configuration configuration, AgreementPeer? source)
     {
         var succeeds = lineage.Succeeds(context.Lineage);
-        if (WouldFollow(lineage) || WouldAdopt(lineage, configuration))
+        if (WouldFollow(lineage) || WouldAdopt(lineage, configuration) || WouldCatchUp(lineage, source))
         {
             context.Report(succeeds ? AgreementEventKind.Superseded : AgreementEventKind.Adopted, $"old {context.Lineage}, new {lineage}");
             switching();
@@ -220,10 +222,17 @@ internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep
     private bool WouldFollow(Lineage lineage) => lineage.Succeeds(context.Lineage) && !context.IsQuorate;
 
     /// <summary>
+    /// Whether this node would skip several successions. A new node can learn a register from the last notice of a member that died long ago. It must not
+    /// wait for a majority of the current register, because it may be the node that has to create the next one.
+    /// </summary>
+    private bool WouldCatchUp(Lineage lineage, AgreementPeer? source) =>
+        source is { IsPresent: true } && lineage.Ordinal > context.Lineage.Ordinal + 1L && HasNoCopy && !context.Setup.IsClient && !context.IsQuorate;
+
+    /// <summary>
     /// Whether this node would adopt a register that is not a successor of its own. The other register must have a majority, and this node's register
     /// must have none. This node must also have no data to lose: it is a client, or it knows its register by gossip only.
     /// </summary>
     private bool WouldAdopt(Lineage lineage, Configuration configuration) =>
-        (context.Setup.IsClient || (context.Known is null && context.Acceptor is { Value: null, PreviousValue: null })) && !context.IsQuorate
+        (context.Setup.IsClient || HasNoCopy) && !context.IsQuorate
             && QuorumLoss.IsQuorate(configuration, lineage, self: default, context.Peers);
 }

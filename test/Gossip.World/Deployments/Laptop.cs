@@ -46,6 +46,20 @@ internal static class Laptop
         await KillAsync(cluster, voter);
     }
 
+    /// <summary>The first voter stays dead, and its last notice shows each new node a table that is several successions old.</summary>
+    public static async Task KillEachVoterAsync(Deployment cluster)
+    {
+        await KillVoterAsync(cluster);
+        var voter = cluster.Wanted[0];
+        cluster.Add();
+        for (var round = 0; round < 3; round++)
+        {
+            await Recovery.DemandWorkingAsync(cluster);
+            await cluster.CrashAsync(voter);
+            await cluster.StartAsync(voter);
+        }
+    }
+
     public static Task RejectAsync(Deployment cluster)
     {
         cluster.World.Network.Rejects = true;

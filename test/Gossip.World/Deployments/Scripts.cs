@@ -22,6 +22,7 @@ internal static class Scripts
         ["silences-of-three"] = On(new(3, Seeds: 3), Silences.PlayAsync),
         ["laptop-voter-killed"] = On(Laptop.Two, Laptop.KillVoterAsync),
         ["laptop-voter-paused-and-killed"] = On(Laptop.Two, Laptop.PauseAndKillVoterAsync),
+        ["laptop-several-successions"] = On(Laptop.Two, Laptop.KillEachVoterAsync),
         ["laptop-firewall"] = On(Laptop.Two, Laptop.RejectAsync),
         ["laptop-forwarded-port"] = Laptop.EndForwarderAsync,
         ["laptop-voter-with-directory"] = On(Laptop.Two with { Directories = Directories.All }, Laptop.RestartDurableVoterAsync),
