@@ -75,7 +75,7 @@ public class WireDocumentTests
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", DirectoryStore.Encode([random.Record()])),
-            ("AgreementNotice", (random.Notice() with { IsDamaged = true }).Encode()),
+            ("AgreementNotice", (random.Notice() with { IsDamaged = true, Loopback = Guid.AllBitsSet }).Encode()),
             ("StoreIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
             (Root, Convert.FromHexString(TableCallsTests.GoldenBody)),
             ("TableRivalry", new TableRivalry(TableCallsTests.Side, TableCallsTests.Side).Encode()),
