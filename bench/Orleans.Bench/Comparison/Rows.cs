@@ -10,8 +10,10 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     private const int FailingSilos = 4;
     private const int StartingSilos = 10;
     private const int TaggedSilos = 5;
-    private const int WarmUps = 4;
     private const string Grains = "100";
+
+    /// <summary>Five silos on two cores optimise their code for more than a minute.</summary>
+    private const int WarmUps = 10;
 
     /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
