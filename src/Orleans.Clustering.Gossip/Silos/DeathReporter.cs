@@ -57,7 +57,11 @@ internal sealed partial class DeathReporter(
         {
             for (var pause = DelayPerPair; IsReportPending(); pause = pause * 2 < MaxCheckInterval ? pause * 2 : MaxCheckInterval)
             {
-                await VoteIfEndedAsync(membership, suspect, address).ConfigureAwait(false);
+                if (await DeathProof.AllRefuseConnectionsAsync(DeathProof.EndpointsOf(address, suspect), Stopping).ConfigureAwait(false))
+                {
+                    await TellOrleansAsync(membership, address, isVote: true).ConfigureAwait(false);
+                }
+
                 await Task.Delay(pause * (pairIndex + 1), TimeProvider.System, Stopping).ConfigureAwait(false);
             }
         }
@@ -67,8 +71,8 @@ internal sealed partial class DeathReporter(
             var delay = new DeathDelay(() => IsReportPending() && MayReportSilence(suspect), silo.HasMajorityAsync, TimeProvider.System);
             for (var time = options.Value.ReportDeathsAfter; await delay.WaitAsync(time, Stopping).ConfigureAwait(false); time = DeathDelay.Step)
             {
-                LogReport(address);
-                await membership.TryKill(address).ConfigureAwait(false);
+                // A silo that returns from a partition sees living members as dead for a while. So by default its word alone is not enough.
+                await TellOrleansAsync(membership, address, isVote: options.Value.ConfiguredReportDeaths != true).ConfigureAwait(false);
             }
         }
 
@@ -93,15 +97,13 @@ internal sealed partial class DeathReporter(
         }
     }
 
-    private async Task VoteIfEndedAsync(IClusterMembershipService membership, global::Gossip.ClusterMember suspect, SiloAddress address)
+    private async Task TellOrleansAsync(IClusterMembershipService membership, SiloAddress address, bool isVote)
     {
         try
         {
-            if (await DeathProof.AllRefuseConnectionsAsync(DeathProof.EndpointsOf(address, suspect), Stopping).ConfigureAwait(false))
-            {
-                LogReport(address);
-                await votes.AddAsync(membership, address, Stopping).ConfigureAwait(false);
-            }
+            LogReport(address);
+            await (isVote ? votes.AddAsync(membership, address, Stopping) : membership.TryKill(address)).ConfigureAwait(false);
+        }
         }
         catch (GossipException e) when (!Stopping.IsCancellationRequested)
         {

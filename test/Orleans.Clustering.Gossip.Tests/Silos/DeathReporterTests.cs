@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Gossip;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -131,6 +132,28 @@ public sealed class DeathReporterTests
 
         ProviderHandle Voter() => ProviderHandle.Silo(
             cluster.Name, options => Providers.Configure(options, [cluster.Handle(0).Address]), services: static services => new StandInHost().AddTo(services, Entries.New().SiloAddress));
+    }
+
+    [Fact]
+    public async Task Silence_that_only_one_silo_reports_is_a_vote()
+    {
+        using var orleans = new Membership(isPaused: true, others: 2);
+        await using var cluster = await Providers.StartAsync(1);
+        await using var reporter = ProviderHandle.Silo(cluster.Name, Configure, services: static services => new StandInHost().AddTo(services, Entries.New().SiloAddress));
+        await orleans.JoinAsync(reporter.Table);
+        var forgotten = reporter.Node.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead };
+
+        _ = reporter.Part<DeathReporter>().ReportAsync(orleans, forgotten, orleans.Silo);
+        await Awaiting.UntilAsync(async () => orleans.Killed.IsCompleted || (await reporter.Table.ReadRow(orleans.Silo)).Members[0].Item1.SuspectTimes is [_]);
+
+        Assert.False(orleans.Killed.IsCompleted);
+        await orleans.TryKill(orleans.Silo); // ends the report
+
+        void Configure(GossipClusteringOptions options)
+        {
+            Providers.Configure(options, [cluster.Handle(0).Address]);
+            options.ReportDeathsAfter = TimeSpan.Zero;
+        }
     }
 
     /// <summary>Has a silo report the death of another one. Returns the time until the awaited end.</summary>
