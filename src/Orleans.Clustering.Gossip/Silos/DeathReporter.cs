@@ -104,7 +104,6 @@ internal sealed partial class DeathReporter(
             LogReport(address);
             await (isVote ? votes.AddAsync(membership, address, Stopping) : membership.TryKill(address)).ConfigureAwait(false);
         }
-        }
         catch (GossipException e) when (!Stopping.IsCancellationRequested)
         {
             LogFailed(e, address); // the next check tries again
