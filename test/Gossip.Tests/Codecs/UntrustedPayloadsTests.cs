@@ -27,6 +27,7 @@ public sealed class UntrustedPayloadsTests
     [Theory]
     [InlineData((byte)0x80)]
     [InlineData((byte)0x90)]
+    [Long(IsPatient = true)]
     public void Millions_of_empty_objects_are_refused_before_allocation(byte empty)
     {
         var payload = Wrap(Enumerable.Repeat(new[] { empty }, Large));

@@ -158,6 +158,7 @@ public sealed class StoreBackupTests
     }
 
     [Fact]
+    [Long(IsPatient = true)]
     public async Task Full_store_is_restored_and_one_more_entry_is_refused()
     {
         var value = new byte[GossipStore.MaxValueSize];

@@ -201,6 +201,7 @@ public class PacketSealerTests
     }
 
     [Fact]
+    [Long(IsPatient = true)]
     public void Forged_packets_create_and_evict_no_sessions()
     {
         using var bench = new SealBench(SealPath.Datagram, capacity: 2);

@@ -13,7 +13,7 @@ public sealed class ScaleWorldTests
 
     [Theory]
     [MemberData(nameof(Clusters))]
-    [Long(IsPatient = true, IsSampled = true)]
+    [Long(IsPatient = true)]
     public void Clean_stops_in_any_order_lose_no_table(int nodes, bool isDurable)
     {
         var worlds = Play(nodes, isDurable, asksFirst: true);

@@ -15,6 +15,7 @@ public sealed class DatagramPackerTests
     [InlineData(0, 100)]
     [InlineData(0, 1200)]
     [InlineData(1024, 1024)]
+    [Long(IsPatient = true)]
     public void Batches_hold_every_message_once_and_in_order(int smallest, int largest)
     {
         var random = new Random(largest);
