@@ -13,7 +13,7 @@ public sealed class SiloExampleTests
     {
         await using var network = await OwnNetwork.CreateAsync();
         using var program = new ExampleProgram("README.md");
-        await using var silo = network.Start(program.Dll);
+        await using var silo = network.Start(program.Dll, "--contentRoot", program.Folder); // the folder of the tests has the appsettings.json of a sample
 
         await silo.WhenAsync("tea now costs 3");
         await silo.WhenAsync("is now kept by these voters");
