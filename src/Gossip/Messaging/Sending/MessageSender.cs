@@ -153,7 +153,8 @@ internal sealed class MessageSender(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
         cancellationToken.ThrowIfCancellationRequested();
-        var answer = await own.DeliverAsync(MessageMode.Request, type, payload, options.Headers, options.Timeout, cancellationToken).ConfigureAwait(false);
+        var answer = await own.EndAsync(own.Begin(MessageMode.Request, type, payload, options.Headers, options.Timeout), cancellationToken)
+            .ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw answer.ToException(host.Self, type, options.Timeout);
     }
 
@@ -248,7 +249,7 @@ internal sealed class MessageSender(
     private static async ValueTask<SendResult> CombineAsync(ValueTask<SendResult>[] sends)
     {
         var results = new TargetResult[sends.Length];
-        for (var i = 0; i < results.Length; i++)
+        for (var i = results.Length - 1; i >= 0; i--) // the last message is usually answered last, so the caller is woken only once
         {
             results[i] = (await sends[i].ConfigureAwait(false)).Targets[0];
         }
@@ -260,11 +261,16 @@ internal sealed class MessageSender(
         Target target, ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var mode = options.Delivery == Delivery.Reliable ? MessageMode.Reliable : MessageMode.BestEffort;
-        var here = own.DeliverAsync(mode, type, payload, options.Headers, options.Timeout, cancellationToken);
-        var others = await SendToOthersAsync(target, recipients.RemoveAll(static one => one.IsLocal), type, payload, options, cancellationToken)
-            .ConfigureAwait(false);
-        var position = recipients.TakeWhile(static one => !one.IsLocal).Count();
-        return new SendResult(others.Targets.InsertRange(position, (await here.ConfigureAwait(false)).ToResult(host.Self).Targets));
+        var position = 0;
+        while (!recipients.ItemRef(position).IsLocal)
+        {
+            position++;
+        }
+
+        var here = own.Begin(mode, type, payload, options.Headers, options.Timeout);
+        var others = await SendToOthersAsync(target, recipients.RemoveAt(position), type, payload, options, cancellationToken).ConfigureAwait(false);
+        var answer = await own.EndAsync(here, cancellationToken).ConfigureAwait(false);
+        return new SendResult(others.Targets.Insert(position, new TargetResult(host.Self, answer.Outcome, answer.Error)));
     }
 
     private async ValueTask<SendResult> BroadcastAsync(

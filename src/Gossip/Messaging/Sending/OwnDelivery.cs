@@ -8,14 +8,13 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
 {
     private long _lastId;
 
-    /// <summary>The message is queued when this method returns, so calls keep their order.</summary>
-    public async Task<Answer> DeliverAsync(
-        MessageMode mode, int type, MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>Queues a message for its handler, so calls keep their order.</summary>
+    public OwnCall Begin(MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout)
     {
         var verb = mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         if (messaging.Handlers.Find(type, verb) is not { } handler)
         {
-            return Answer.NoHandler(type);
+            return new OwnCall(Answer.NoHandler(type));
         }
 
         var context = new MessageContext(messaging.Types)
@@ -31,23 +30,29 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         };
         var answer = mode == MessageMode.BestEffort ? null : new OwnAnswer();
         var cancellation = mode == MessageMode.Request ? new CancellationTokenSource() : null; // the handler may outlive this call
-        if (!messaging.Queue.TryEnqueue(new InboundMessage(handler, context, new Arrival(mode, timeout, host.TimeProvider.GetTicks(), answer, cancellation))))
-        {
-            return messaging.Queue.GetRefusal(handler, context);
-        }
-
-        return answer is null ? new Answer(SendOutcome.Sent) : await WaitAsync(answer, cancellation, timeout, cancellationToken).ConfigureAwait(false);
+        var arrival = new Arrival(mode, timeout, host.TimeProvider.GetTicks(), answer, cancellation);
+        return messaging.Queue.TryEnqueue(new InboundMessage(handler, context, arrival))
+            ? new OwnCall(new Answer(SendOutcome.Sent), arrival)
+            : new OwnCall(messaging.Queue.GetRefusal(handler, context));
     }
 
+    /// <summary>Gets the outcome of a call. It needs a timer only if the handler has not ended yet.</summary>
+    public ValueTask<Answer> EndAsync(in OwnCall call, CancellationToken cancellationToken) =>
+        call.Arrival is not { Answers: OwnAnswer answer } arrival ? new(call.Immediate)
+        : answer.Task.IsCompleted ? new(answer.Task)
+        : new(WaitAsync(answer, arrival.Cancellation, arrival.Timeout, host.TimeProvider.Since(arrival.Arrived), cancellationToken));
+
     /// <summary>Waits for the answer of one of this node's handlers. Cancels a request's handler when the wait ends without one, or the node stops.</summary>
-    public async Task<Answer> WaitAsync(OwnAnswer answer, CancellationTokenSource? handling, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<Answer> WaitAsync(
+        OwnAnswer answer, CancellationTokenSource? handling, TimeSpan timeout, TimeSpan elapsed, CancellationToken cancellationToken)
     {
         using var onStop = handling is null
             ? default
             : messaging.Stopped.UnsafeRegister(static source => OpenRequests.Cancel((CancellationTokenSource)source!), handling);
         try
         {
-            return await answer.Task.WaitAsync(timeout, host.TimeProvider, cancellationToken).ConfigureAwait(false);
+            return await answer.Task.WaitAsync(elapsed < timeout ? timeout - elapsed : TimeSpan.Zero, host.TimeProvider, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -62,3 +67,6 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         }
     }
 }
+
+/// <summary>A message that this node gave to its own handler. <paramref name="Immediate"/> is its outcome unless the arrival awaits an answer.</summary>
+internal readonly record struct OwnCall(Answer Immediate, Arrival Arrival = default);

@@ -34,7 +34,7 @@ internal sealed class TopicRequestDelivery
         request = request with { Payload = request.Payload.Copy() }; // a context stays valid after the caller has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
         return TryEnqueue(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), request)
-            ?? await _messages.Own.WaitAsync(answer, cancellation, options.Timeout, cancellationToken).ConfigureAwait(false);
+            ?? await _messages.Own.WaitAsync(answer, cancellation, options.Timeout, elapsed: default, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Ends the delivery to a handler that was removed. What it has not begun goes to another handler, or else back to the requester.</summary>
