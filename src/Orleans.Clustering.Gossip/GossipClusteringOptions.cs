@@ -15,7 +15,7 @@ namespace Orleans.Clustering.Gossip;
 /// </remarks>
 public sealed class GossipClusteringOptions : GossipOptions
 {
-    internal const int DefaultInitializationSeconds = 60;
+    internal const int DefaultInitializationSeconds = 180;
     internal const int DefaultReportSeconds = 6;
 
     /// <summary>
@@ -26,7 +26,7 @@ public sealed class GossipClusteringOptions : GossipOptions
 
     /// <summary>
     /// How long a starting silo waits for the membership table before it fails with an error that names the cause. Must be greater than zero and less
-    /// than the 5 minutes that Orleans gives a silo to join by default. Default: 60 s.
+    /// than the 5 minutes that Orleans gives a silo to join by default. Default: 3 minutes, which outlasts the wait for a successor table.
     /// </summary>
     public TimeSpan InitializationTimeout { get; set; } = TimeSpan.FromSeconds(DefaultInitializationSeconds);
 

@@ -19,9 +19,10 @@ namespace Gossip.Hosting;
 /// result is degraded instead. It is also degraded if a majority is available but some voters are not, because one more failure may stop the table. The same
 /// rules apply to the lock store, once the cluster uses it. The result is also degraded while a share of the store is 80 % full. It is unhealthy until the
 /// node has opened its stores, and on the side to stop if the cluster has two tables. Use this as a readiness check, not as a liveness check: a restart fixes
-/// none of these states.
+/// none of these states. A node that has passed the check with a majority is only degraded when it loses that majority, because all nodes would fail
+/// together. Without a <see cref="ReadinessHistory"/>, the check is strict and makes no such exception.
 /// </remarks>
-internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
+internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? history = null) : IHealthCheck
 {
     /// <summary>The local health score (0 to 8) at or above which unanswered probes are probably this node's own fault.</summary>
     private const int DegradedHealthScore = 4;
@@ -46,10 +47,16 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
         var table = node.TableOrNull is null ? null : await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
         var result = await CheckAsync(context, runtime, table, cancellationToken).ConfigureAwait(false);
         var status = result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status;
-        if (FindRivalry(node.View) is ({ } rivalry, var role))
+        var (rivalry, role) = FindRivalry(node.View);
+        if (table is { IsAvailable: true, IsPreparing: false, Coordination: not { IsPreparing: true } } && rivalry is not { MustStop: true })
         {
-            var description = $"{rivalry.Describe(role.Name)} {result.Description}";
-            return rivalry.MustStop ? context.Failed(description, data: result.Data) : new HealthCheckResult(status, description, data: result.Data);
+            history?.RecordReady();
+        }
+
+        if (rivalry is { } found)
+        {
+            var description = $"{found.Describe(role.Name)} {result.Description}";
+            return found.MustStop ? context.Failed(description, data: result.Data) : new HealthCheckResult(status, description, data: result.Data);
         }
 
         return table?.StoreUsage is { Warning.Length: > 0 } usage
@@ -75,6 +82,9 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
         }
     }
 
+    private HealthCheckResult ReportNoQuorum(HealthCheckContext context, string description, Dictionary<string, object> data) =>
+        history is { StaysReady: true } ? HealthCheckResult.Degraded(description, data: data) : context.Failed(description, data: data);
+
     private async Task<HealthCheckResult> CheckAsync(HealthCheckContext context, NodeRuntime runtime, TableStatus? table, CancellationToken cancellationToken)
     {
         var score = await node.GetHealthScoreAsync(cancellationToken).ConfigureAwait(false);
@@ -95,7 +105,8 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             if (Array.Find([table, table.Coordination], static status => status is { IsPreparing: true } and not { IsWaitingForNodes: true, HasQuorum: false })
                 is { } preparing)
             {
-                return context.Failed($"This node cannot vote yet. {preparing.Diagnosis}", data: data);
+                var reason = $"This node cannot vote yet. {preparing.Diagnosis}";
+                return table.IsAvailable && !preparing.IsWaitingForNodes ? context.Failed(reason, data: data) : ReportNoQuorum(context, reason, data);
             }
 
             var tableResult = await CheckQuorumAsync("The table", table).ConfigureAwait(false);
@@ -129,7 +140,7 @@ internal sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
             !status.HasQuorum && status.IsWaitingForNodes
                 && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false)
                 ? HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data)
-            : !status.HasQuorum ? context.Failed($"{subject} has no quorum. {status.Diagnosis}", data: data)
+            : !status.HasQuorum ? ReportNoQuorum(context, $"{subject} has no quorum. {status.Diagnosis}", data)
             : status.MissingVoters > 0 ? HealthCheckResult.Degraded($"{subject} is missing a voter. {status.Diagnosis}", data: data)
             : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded(status.Diagnosis, data: data)
             : null;

@@ -192,6 +192,7 @@ public static class GossipServiceCollectionExtensions
         services.TryAddSingleton<IGossipLocks>(provider => provider.GetRequiredService<GossipLocks>());
         services.TryAddSingleton<IGossipStore>(provider => provider.GetRequiredService<GossipStore>());
         services.TryAddSingleton<ITableClient>(provider => new InjectedTable(provider.GetRequiredService<GossipNode>()));
+        services.TryAddSingleton(static _ => new ReadinessHistory(isStrict: false));
         services.AddHealthChecks()
             .AddCheck<GossipHealthCheck>(HealthCheckName, tags: [ReadinessTag])
             .AddCheck<GossipLivenessCheck>(LivenessCheckName, tags: [LivenessTag]);

@@ -42,6 +42,7 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DebuggerWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, TableWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MajorityWatch>();
+        services.AddSingleton<SiloHealthCheck>(); // it keeps state between runs
         services.AddHealthChecks().AddCheck<SiloHealthCheck>(SiloHealthCheck.Name, tags: [SiloHealthCheck.Tag]);
         services.AddSingleton<IConfigurationValidator, SiloClusteringValidator>();
         services.Insert(

@@ -14,17 +14,26 @@ internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo) :
     /// <summary>The tag of readiness checks.</summary>
     public const string Tag = "ready";
 
+    private volatile bool _hadQuorum;
+
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var status = silo.CurrentStatus;
         if (status == SiloStatus.Active)
         {
+            _hadQuorum = true;
             return HealthCheckResult.Healthy("The silo is active.");
         }
 
+        var isRunning = node.State == GossipNodeState.Running;
+        if (isRunning && (await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
+        {
+            _hadQuorum = true;
+        }
+
         // While the silo waits for the table, report only Degraded. Whether that wait is unhealthy is left to the node's own health check, which knows which
-        // nodes are missing.
-        return node.State == GossipNodeState.Running && !(await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum
+        // nodes are missing. That check tolerates the loss of a majority, so only the first wait counts.
+        return isRunning && !_hadQuorum
             ? HealthCheckResult.Degraded("The silo is waiting for the membership table.")
             : new HealthCheckResult(context.Registration.FailureStatus, $"The silo is not active: its status is {status}.");
     }

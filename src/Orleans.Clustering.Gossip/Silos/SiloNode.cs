@@ -22,7 +22,7 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
 
     /// <summary>
     /// How long this silo waits for gossip to detect that a killed silo at the same address is dead, as a fraction of <c>InitializationTimeout</c>. By default
-    /// that is 15 s, which is longer than the detection takes.
+    /// that is 45 s, which is longer than the detection takes.
     /// </summary>
     private const double AddressWaitFraction = 0.25;
 

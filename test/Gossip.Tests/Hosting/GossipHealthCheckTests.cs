@@ -62,7 +62,7 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Node_that_lost_the_others_is_not_ready()
+    public async Task Node_that_lost_the_others_fails_the_strict_check()
     {
         await Task.WhenAll(Enumerable.Range(0, Nodes).Select(StartAsync));
         await IsAsync(_cluster[^1], HealthStatus.Healthy);

@@ -11,6 +11,9 @@ namespace Orleans.Clustering.Gossip.Tests;
 public sealed class InitializationTests
 {
     [Fact]
+    public void Default_timeout_outlasts_a_succession() => Assert.Equal(TimeSpan.FromMinutes(3), new GossipClusteringOptions().InitializationTimeout);
+
+    [Fact]
     public async Task Failed_initialization_names_the_seeds_it_tried()
     {
         await using var handle = ProviderHandle.Silo("alone", static options =>

@@ -96,6 +96,11 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
             AgreementLog.ClusterRenamed(node.Logger, own.Path, previous, options.ClusterName);
         }
 
+        if (options is { Network: null, Machine: null })
+        {
+            VolatileMounts.Warn(node.Logger, own.Path);
+        }
+
         return new ReplicaKeeper(node, this, table.Agreement, note);
     }
 

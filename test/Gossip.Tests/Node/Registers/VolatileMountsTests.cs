@@ -1,0 +1,41 @@
+using Gossip.Node;
+using Xunit;
+
+namespace Gossip.Tests.Node.Registers;
+
+public sealed class VolatileMountsTests
+{
+    private const string Layer = "the container's own layer";
+    private const string EmptyDir = "an emptyDir volume";
+    private const string InMemory = "a file system in memory";
+    private const string Mounts = """
+        701 600 0:52 / / rw,relatime master:1 - overlay overlay rw,lowerdir=/l,upperdir=/u,workdir=/w
+        703 702 8:16 / /data/kept rw,relatime shared:2 master:3 - ext4 /dev/sdb rw
+        702 701 8:1 /var/lib/kubelet/pods/1f/volumes/kubernetes.io~empty-dir/data /data rw,relatime - ext4 /dev/sda1 rw
+        704 701 8:1 /pods/1f/volumes/kubernetes.io~empty-dir/data/part /sub rw - xfs /dev/sda1 rw
+        705 701 0:60 / /my\040-\040data rw - tmpfs tmpfs rw,size=65536k
+        706 701 0:61 / /a\134040 rw - ramfs none rw
+        707 701 0:62 / /twice rw - tmpfs tmpfs rw
+        708 707 8:1 /var/lib/docker/volumes/app/_data /twice rw - ext4 /dev/sda1 rw
+        709 701 0:30 /srv /host rw - overlay overlay rw
+        """;
+
+    [Theory]
+    [InlineData("/database", Layer)]
+    [InlineData("/data", EmptyDir)]
+    [InlineData("/data/gossip/", EmptyDir)]
+    [InlineData("/data/kept/gossip", null)]
+    [InlineData("/sub/gossip", EmptyDir)]
+    [InlineData("/my - data/gossip", InMemory)]
+    [InlineData(@"/a\040", InMemory)]
+    [InlineData("/twice", null)]
+    [InlineData("/host", null)]
+    public void Longest_mount_point_decides(string directory, string? expected) => Assert.Equal(expected, VolatileMounts.Describe(Mounts, directory));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("1 2 - tmpfs")]
+    [InlineData("1 2 0:1 / / rw")]
+    [InlineData("1 2 0:1 / / rw - ")]
+    public void Malformed_line_is_ignored(string line) => Assert.Null(VolatileMounts.Describe(line, "/data"));
+}
