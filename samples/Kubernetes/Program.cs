@@ -1,0 +1,35 @@
+// A silo with a web server. Its address, seeds, key and data directory come from deployment.yaml or statefulset.yaml.
+using Gossip;
+using KubernetesSilo;
+using Orleans.Configuration;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Orleans", LogLevel.Warning);
+builder.Services.AddHealthChecks();
+builder.UseOrleans(silo => silo
+    .Configure<ClusterOptions>(options => options.ClusterId = options.ServiceId = "orders")
+    .UseGossipClustering()
+    .UseGossipReminders(options => options.AcceptLoss = builder.Configuration.GetValue<bool>("Reminders:AcceptLoss")));
+
+var app = builder.Build();
+app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });
+app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });
+
+app.MapGet("/silos", (IClusterMembershipService membership) => Lines(membership.CurrentSnapshot.Members.Values
+    .Where(silo => silo.Status == SiloStatus.Active)
+    .Select(silo => silo.SiloAddress.Endpoint.Address)));
+
+app.MapGet("/table", async (GossipNode node, CancellationToken cancellationToken) =>
+{
+    var table = await node.GetTableStatusAsync(cancellationToken);
+    return Lines([$"incarnation: {table.Incarnation}", $"quorum: {table.HasQuorum}", $"voter: {table.IsVoter}", $"diagnosis: {table.Diagnosis}"]);
+});
+
+app.MapPost("/reminders/{order:long}", (long order, IGrainFactory grains) => grains.GetGrain<IOrderGrain>(order).RemindAsync());
+
+// The range from 0 to 0 is the whole ring of hashes.
+app.MapGet("/reminders", async (IReminderTable table) => Lines((await table.ReadRows(0, 0)).Reminders.Select(row => row.GrainId.GetIntegerKey())));
+
+await app.RunAsync();
+
+static string Lines<T>(IEnumerable<T> items) => string.Concat(items.Select(item => $"{item}\n"));

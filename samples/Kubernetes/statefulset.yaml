@@ -1,0 +1,70 @@
+# Silos with volumes. The reminders outlive all pods. README.md creates the image and the Secret.
+apiVersion: v1
+kind: Service
+metadata: { name: silo }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true                                 # the name must list all pods, ready or not
+  selector: { app: silo }
+  ports:
+  - { name: gossip, port: 11511, protocol: TCP }
+  - { name: gossip-udp, port: 11511, protocol: UDP }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: silo }
+spec:
+  replicas: 3
+  serviceName: silo
+  podManagementPolicy: Parallel                                  # pods wait for each other, so they start together
+  selector: { matchLabels: { app: silo } }
+  template:
+    metadata: { labels: { app: silo } }
+    spec:
+      automountServiceAccountToken: false
+      securityContext: { fsGroup: 1654 }                         # lets the image's user write to the volume
+      topologySpreadConstraints:
+      - maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+        labelSelector: { matchLabels: { app: silo } }
+      containers:
+      - name: silo
+        image: gossip-silo:1
+        env:
+        - name: POD_IP
+          valueFrom: { fieldRef: { fieldPath: status.podIP } }
+        - name: Gossip__NodeId
+          valueFrom: { fieldRef: { fieldPath: metadata.name } }
+        - name: Gossip__EncryptionKeys__0
+          valueFrom: { secretKeyRef: { name: gossip, key: key } }
+        - { name: Gossip__BindAddress, value: "$(POD_IP):11511" }
+        - { name: Gossip__Seeds__0, value: "silo" }
+        - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
+        - { name: Gossip__SeedsMustResolve, value: "false" }     # the first pod starts before the name exists
+        - { name: Gossip__Table__InitialNodes, value: "3" }      # the fewest pods that create a table; keep it when you scale
+        - { name: Gossip__Table__DataDirectory, value: "/data/table" }
+        # A silo waits up to three minutes for its table before the web server listens.
+        startupProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 120 }
+        livenessProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 10, timeoutSeconds: 5 }
+        readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2 }
+        resources:
+          requests: { cpu: 100m, memory: 256Mi }
+          limits: { memory: 512Mi }
+        securityContext:
+          runAsNonRoot: true
+          readOnlyRootFilesystem: true
+          allowPrivilegeEscalation: false
+          capabilities: { drop: [ALL] }
+        volumeMounts:
+        - { name: data, mountPath: /data }
+  volumeClaimTemplates:
+  - metadata: { name: data }
+    spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: silo }
+spec:
+  maxUnavailable: 1                                              # one eviction at a time keeps the table's majority
+  selector: { matchLabels: { app: silo } }
