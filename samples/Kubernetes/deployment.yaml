@@ -36,7 +36,6 @@ spec:
         - { name: Gossip__BindAddress, value: "$(POD_IP):11511" }
         - { name: Gossip__Seeds__0, value: "silo" }
         - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
-        - { name: Gossip__SeedsMustResolve, value: "false" }     # the first pod starts before the name exists
         - { name: Reminders__AcceptLoss, value: "true" }         # Program.cs passes it to UseGossipReminders
         # A silo waits up to three minutes for its table before the web server listens.
         startupProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 120 }

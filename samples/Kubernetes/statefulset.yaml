@@ -41,7 +41,6 @@ spec:
         - { name: Gossip__BindAddress, value: "$(POD_IP):11511" }
         - { name: Gossip__Seeds__0, value: "silo" }
         - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
-        - { name: Gossip__SeedsMustResolve, value: "false" }     # the first pod starts before the name exists
         - { name: Gossip__Table__InitialNodes, value: "3" }      # the fewest pods that create a table; keep it when you scale
         - { name: Gossip__Table__DataDirectory, value: "/data/table" }
         # A silo waits up to three minutes for its table before the web server listens.

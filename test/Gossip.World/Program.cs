@@ -9,14 +9,19 @@ return await Task.Run(() => PlayAsync([.. args.Where(static argument => argument
 Task<int> PlayAsync(string[] command) => command switch
 {
     ["deployments", var first, var count] => PlaySeedsAsync(first, count, "deployments {0} 1", RandomDeployment.PlayAsync),
+    ["pods", var first, var count] => PlaySeedsAsync(first, count, "pods {0} 1", Pods.PlayAsync),
     ["laptops", var first, var count] => PlaySeedsAsync(first, count, "laptops {0} 1", Laptop.PlayAsync),
     ["messages", var first, var count] => PlaySeedsAsync(first, count, "messages {0} 1", world => MessagingRun.PlayAsync(world, null), MessagingRun.CheckVariety),
     ["messages", var first, var count, var bug] when Plant.All.TryGetValue(bug, out var plant) =>
         PlaySeedsAsync(first, count, $"messages {{0}} 1 {bug}", world => MessagingRun.PlayAsync(world, plant())),
-    ["scripts"] => campaign.PlayAsync(Scripts.All.Select(static script => new Play($"scripts {script.Key}", 1, script.Value))),
+    ["scripts"] => PlayScriptsAsync(ofPods: false),
+    ["pods"] => PlayScriptsAsync(ofPods: true),
     ["scripts", var name] when Scripts.All.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"scripts {name}", 1, script)]),
     _ => ExplainAsync(),
 };
+
+Task<int> PlayScriptsAsync(bool ofPods) => campaign.PlayAsync(Scripts.All
+    .Where(script => script.Key.StartsWith("pods-", StringComparison.Ordinal) == ofPods).Select(static script => new Play($"scripts {script.Key}", 1, script.Value)));
 
 Task<int> PlaySeedsAsync(string first, string count, string command, Func<NodeWorld, Task> play, Func<int, HappeningCounts, string?>? check = null) =>
     ushort.TryParse(count, out var seeds) && uint.TryParse(first, out var start)
@@ -28,9 +33,11 @@ static async Task<int> ExplainAsync()
     await Console.Error.WriteLineAsync($"""
         Runs whole nodes in simulated time. --log prints the nodes' logs.
           deployments FIRST COUNT      random deployments and faults, one for each seed
+          pods FIRST COUNT             lost pods and partitions, with a list of all instances that is late, flaps or fails
           laptops FIRST COUNT          two nodes on one machine, which are killed and started again
           messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
-          scripts [NAME]               all scripts, or one of: {string.Join(", ", Scripts.All.Keys)}
+          pods                         the scripts whose names begin with "pods-"
+          scripts [NAME]               all other scripts, or one of: {string.Join(", ", Scripts.All.Keys)}
         """);
     return 2;
 }

@@ -137,6 +137,7 @@ internal sealed class NodeSettings
         options.NodeId = null;
         options.AllowLeaveRequests = false; // only an agent ends when its node leaves
         options.WebOnly = false;
+        options.SeedsListAllNodes = false; // the platform does not list the tool's node
         options.Web.Address = null;
         options.Tags.Clear();
         options.Metadata.Clear();

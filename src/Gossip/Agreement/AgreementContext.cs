@@ -13,6 +13,11 @@ internal sealed record AgreementContext(
     /// <summary>The bootstrap of the first register.</summary>
     public Bootstrap Bootstrap { get; } = new(Setup, Setup.BootstrapTiming);
 
+    public ListConsent Consent => field ??= new(this);
+
+    /// <summary>When this node learned of the current voters.</summary>
+    public long EpochKnownSince { get; set; }
+
     /// <summary>The time of the engine's next periodic check.</summary>
     public long NextCheck { get; set; }
 
@@ -30,6 +35,8 @@ internal sealed record AgreementContext(
     public bool IsVoter => Configuration?.Contains(Setup.Acceptor) == true;
 
     public bool HasStoreFailed => Selection.HasStoreFailed;
+
+    public bool IsBarred => Selection.Standing == ListStanding.Barred;
 
     /// <summary>Whether the voters include a store that this node had before its current one.</summary>
     public bool HasLostVoterStore => !IsVoter && Configuration?.HasVoterOn(Setup.Acceptor.Node) == true;
@@ -53,9 +60,11 @@ internal sealed record AgreementContext(
     /// <summary>Whether a majority of the voters is present and serves this node's register.</summary>
     public bool IsQuorate =>
         Configuration is { } configuration && !Lineage.IsNone
-            && QuorumLoss.IsQuorate(configuration, Lineage, HasStoreFailed || HasLeftRegister ? default : Setup.Acceptor, Peers);
+            && QuorumLoss.IsQuorate(configuration, Lineage, HasStoreFailed || IsBarred || HasLeftRegister ? default : Setup.Acceptor, Peers);
 
     public bool IsPresent(NodeId node) => node == Setup.Self.Id || Peers.GetValueOrDefault(node) is { IsPresent: true };
+
+    public NodeList? ReadList() => Setup.Bootstrap.ReadList?.Invoke();
 
     public Guid SuccessorListId(Guid parent) => Bootstrap.ListOf(Setup, parent)?.Id ?? Guid.Empty;
 

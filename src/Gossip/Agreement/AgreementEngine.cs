@@ -105,7 +105,7 @@ internal sealed class AgreementEngine
     /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
     private bool NeedsPeriodicCheck =>
         Configuration is null || IsVoter || (_leaving.HasBegun && !MayStop) || IsLeading || _succession.Loss.IsProven || _succession.Loss.IsFinal
-            || _recovery.Search is not null || _recovery.List is not null || _succession.Ended.IsWatching;
+            || _recovery.Search is not null || _recovery.List is not null || _succession.Ended.IsWatching || _context.Setup.Bootstrap.ReadList is not null;
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)
@@ -344,7 +344,7 @@ internal sealed class AgreementEngine
 
     public string DescribeUnavailability(long now) => _diagnosis.DescribeUnavailability(now);
 
-    public string DescribeStandbyTrouble() => _diagnosis.DescribeStandbyTrouble();
+    public string DescribeOwnTrouble() => _diagnosis.DescribeOwnTrouble();
 
     public string? DescribeSupersedingRegister() => _diagnosis.DescribeSupersedingRegister();
 
@@ -451,6 +451,7 @@ internal sealed class AgreementEngine
 
     private void OnRegisterCopy(long now, RegisterCopy copy)
     {
+        _context.Consent.OnReply(copy);
         foreach (var search in new[] { _succession.Search, _recovery.Search })
         {
             if (search?.OnReply(copy) == true && search.Incarnation == Lineage.Incarnation && copy.Configuration is { } configuration)
@@ -478,6 +479,7 @@ internal sealed class AgreementEngine
     private void CheckRegister(long now)
     {
         var hasRegister = Configuration is not null;
+        _context.Selection.Standing = _context.ReadList()?.Standing ?? ListStanding.Listed;
         _succession.CheckForLoss(now);
         _recovery.Check(now);
         _context.NextCheck = NeedsPeriodicCheck ? now + _context.Setup.VoterTiming.Period.Ticks : long.MaxValue;
@@ -502,6 +504,7 @@ internal sealed class AgreementEngine
         var step = offersVote
             ? bootstrap.Update(now, _context.Peers.Values, isBound, out var voters, Proposer.IsReconfiguring)
             : bootstrap.Update(now, _context.Peers.Values, isBound: false, out voters);
+        step = isBound ? step : bootstrap.Confirm(now, step, _context.Consent);
         _context.CheckBy(bootstrap.ListensUntil > now ? bootstrap.ListensUntil : long.MaxValue);
         if (step == BootstrapStep.Bind && offersVote && !_follower.TryBind(now, bootstrap.List!, bootstrap.OwnVoterId, lost: default))
         {
@@ -552,7 +555,7 @@ internal sealed class AgreementEngine
             SendRequest(request);
         }
 
-        _context.Outbox.Proposals.AddRange(_clientOutbox.Proposals);
+        _context.Outbox.Proposals.AddRange(_context.IsBarred ? [] : _clientOutbox.Proposals);
         _context.Outbox.Results.AddRange(_clientOutbox.Results.Where(result => result.Ticket != VoterUpkeep.InternalTicket));
         _clientOutbox.Clear();
         _context.Client.TrimKnown(IsStandby);

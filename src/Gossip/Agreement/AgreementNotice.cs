@@ -80,6 +80,10 @@ internal sealed partial record AgreementNotice
     [Field(41, IsOptional = true)]
     public Guid Loopback { get; init; }
 
+    /// <summary>While the majority may be lost: the members that were gone before. See <see cref="EarlierDeaths"/>.</summary>
+    [Field(42, MaxCount = EarlierDeaths.MaxAnnounced)]
+    public ImmutableArray<AcceptorId> GoneEarlier { get; init; } = [];
+
     /// <summary>The number of times that the store has been opened. If there are two copies of a store, the one with the lower count is outdated.</summary>
     public long OpenCount { get; init; }
 

@@ -16,6 +16,10 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
 
     public static string AdviseOnMissingMajority(string register) => $"Start the missing voters again. If they are lost for good, {AdviseRecovery(register)}.";
 
+    public static string DescribeUnlisted(AgreementSetup setup) =>
+        $"the seeds must list all nodes, but lack this one ({setup.Address}): stop it, or have the platform list it even while it is not ready "
+        + "(publishNotReadyAddresses on Kubernetes)";
+
     /// <summary>Gets the state of a voter on another node as gossip shows it, and a description of its problem, if any.</summary>
     /// <param name="voter">The voter.</param>
     /// <param name="peer">Its node.</param>
@@ -49,6 +53,11 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
             return $"This node knows no {context.Setup.Name} yet: {succession.ActiveBootstrap.WaitReason}.";
         }
 
+        if (context.IsBarred)
+        {
+            return DescribeOwnTrouble();
+        }
+
         if (succession.Loss.IsProven || succession.Loss.IsFinal)
         {
             return string.Create(
@@ -75,16 +84,19 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
             + $"({string.Join(", ", configuration.Acceptors.Select(Describe))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
             + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount < configuration.Majority
-                ? $"{context.Setup.MissingVotersHint} {AdviseOnMissingMajority(context.Setup.Name)}"
+                ? $"{context.Setup.MissingVotersHint}{DescribeListOutlook(configuration)} {AdviseOnMissingMajority(context.Setup.Name)}"
                 : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableVoterState.Missing && !context.IsPresent(voter.Node))
                 ? " Start the missing voter again, or add a node that replaces it. "
                     + $"To continue without it, remove it with `gossip table remove` or {nameof(GossipNode)}.{nameof(GossipNode.RemoveVoterAsync)}."
                 : "");
     }
 
-    /// <summary>Describes why this node keeps no current copy for the only voter, although it should. Empty if there is no such problem.</summary>
-    public string DescribeStandbyTrouble() =>
-        context.IsStandby && context.HasStoreFailed ? $"This node cannot keep the second copy of the {context.Setup.Name}: {StoreTrouble}." : "";
+    /// <summary>Describes a problem that this node can have while all voters serve. Empty if there is none.</summary>
+    public string DescribeOwnTrouble() =>
+        context.Selection.Standing != ListStanding.Listed ? $"This node stops voting and writing, because {DescribeUnlisted(context.Setup)}."
+        : context.IsStandby && context.HasStoreFailed ? $"This node cannot keep the second copy of the {context.Setup.Name}: {StoreTrouble}."
+        : context.ReadList()?.Problem is { } problem ? $"Lost voters could not be given up at present. The list of all nodes cannot be used, because {problem}."
+        : "";
 
     /// <summary>
     /// Describes the register that other members use, if that register has a majority and this node's register does not. Returns null otherwise.
@@ -111,6 +123,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
         if (voter == context.Setup.Acceptor)
         {
             return context.HasStoreFailed ? (TableVoterState.Lost, StoreTrouble)
+                : context.IsBarred ? (TableVoterState.Lost, DescribeUnlisted(context.Setup))
                 : context.HasLeftRegister ? (TableVoterState.Lost, "this node's own store votes for a successor that does not exist yet")
                 : context.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout)
                     ? (TableVoterState.Silent, "this node's own disk does not answer")
@@ -131,6 +144,10 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
                 ? (TableVoterState.Silent, $"{peer} does not answer")
                 : announced;
     }
+
+    private string DescribeListOutlook(Configuration voters) => context.ReadList() is { } list && voters.Acceptors.Any(UnlistedVoters.MayBeGivenUp)
+        ? $" Voters that stay off the list of all nodes are given up{(context.Consent.DescribeTrouble(list) is { } trouble ? $", but {trouble}" : " soon")}."
+        : "";
 
     private string Describe(AcceptorId voter) => voter.Node == context.Setup.Self.Id
         ? AgreementPeer.Describe(voter.Node, context.Setup.Address)

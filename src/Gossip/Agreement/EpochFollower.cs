@@ -182,7 +182,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep
 
     private void OnEpochChanged(long now, RegisterId register, Configuration configuration)
     {
-        _followedEpoch = register;
+        (_followedEpoch, context.EpochKnownSince) = (register, now);
         context.Proposer.Follow(now, register, configuration, null);
         context.Client.Follow(now, register, configuration);
         upkeep.OnEpochChanged();

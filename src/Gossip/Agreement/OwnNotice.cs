@@ -18,9 +18,11 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
             var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !succession.Loss.IsFinal);
             var hasFailed = !offersVote && !context.Selection.HasWithdrawn;
             var lostStoreEpoch = context.HasLostVoterStore && !context.IsDamaged ? context.Configuration!.Epoch : 0;
+            var goneEarlier = succession.Loss.IsSuspected ? succession.Earlier.Witnessed : [];
             var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
                 && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
-                && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.StoreObservations == storeObserver.Observations;
+                && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.StoreObservations == storeObserver.Observations
+                && reported.GoneEarlier == goneEarlier;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
                 Store = context.Setup.Acceptor.Store,
@@ -39,6 +41,7 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
                 Lineage = context.Lineage,
                 Configuration = configuration,
                 LostStoreEpoch = lostStoreEpoch,
+                GoneEarlier = goneEarlier,
                 OpenCount = context.Setup.OpenCount,
                 Generation = context.Setup.Self.Generation,
                 StoreObservations = storeObserver.Observations,

@@ -87,6 +87,8 @@ internal sealed class FunctionSeeds(Func<CancellationToken, ValueTask<IReadOnlyL
 /// </summary>
 internal sealed class ServiceSeeds(Type service, Func<ISeedProvider> get) : ISeedProvider
 {
+    public bool IsComplete => service.IsAssignableTo(typeof(ICompleteSeedProvider));
+
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) => get().GetSeedsAsync(cancellationToken);
 
     public override string ToString() => $"the service {service.Name}";

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
+using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Discovery;
@@ -6,6 +8,7 @@ namespace Gossip.Discovery;
 /// <summary>
 /// Queries all seed providers of a node. Providers can be user code, so a provider that throws or hangs must not affect the node or the other providers.
 /// </summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "The semaphore never creates its wait handle.")]
 internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProvider time, ILogger logger)
 {
     /// <summary>The longest time that a caller, such as node startup, waits for the providers' answers.</summary>
@@ -26,6 +29,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
     /// <summary>The largest number of malformed seeds of one provider that are logged individually. A path to the wrong file could produce thousands.</summary>
     public const int MaxLoggedMalformedSeeds = 8;
 
+    private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Source[] _sources = [.. providers.Select(provider => new Source(provider))];
 
     public bool IsEmpty => _sources.Length == 0;
@@ -43,15 +47,28 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
 
     /// <summary>Asks all providers at the same time.</summary>
     /// <returns>The well-formed seeds to try next. For a provider that does not answer, its previous answer is used.</returns>
-    public async Task<IReadOnlyList<string>> QueryAsync(CancellationToken cancellationToken)
+    public Task<IReadOnlyList<string>> QueryAsync(CancellationToken cancellationToken) => QueryAsync(mustBeWhole: false, cancellationToken);
+
+    /// <summary>With <paramref name="mustBeWhole"/>, throws a <see cref="LookupException"/> unless each provider's answer is new and used in full.</summary>
+    public async Task<IReadOnlyList<string>> QueryAsync(bool mustBeWhole, CancellationToken cancellationToken)
     {
         if (IsEmpty)
         {
             return [];
         }
 
-        await Task.WhenAll(_sources.Select(source => QueryAsync(source, cancellationToken))).ConfigureAwait(false);
-        return [.. _sources.SelectMany(static source => source.NextBatch()).Distinct(StringComparer.Ordinal)];
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await Task.WhenAll(_sources.Select(source => QueryAsync(source, cancellationToken))).ConfigureAwait(false);
+            return mustBeWhole && Array.Find(_sources, static source => source.Problem is not null || !source.IsWhole) is { } failed
+                ? throw new LookupException($"{failed.Name} failed: {failed.Problem?.TrimEnd('.') ?? "it gave no seeds, malformed ones, or too many"}")
+                : [.. _sources.SelectMany(static source => source.NextBatch()).Distinct(StringComparer.Ordinal)];
+        }
+        finally
+        {
+            _turn.Release();
+        }
     }
 
     private async Task QueryAsync(Source source, CancellationToken cancellationToken)
@@ -133,7 +150,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
             DiscoveryLog.TooManySeeds(logger, source.Name, seeds.Count, MaxSeeds);
         }
 
-        source.Seeds = [.. seeds.Values];
+        (source.Seeds, source.HasMalformed) = ([.. seeds.Values], malformedCount > 0);
     }
 
     private sealed class Source(ISeedProvider provider)
@@ -151,6 +168,10 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
         public string[] Seeds { get; set; } = [];
 
         public string? Problem { get; set; }
+
+        public bool HasMalformed { get; set; }
+
+        public bool IsWhole => !HasMalformed && Seeds.Length <= MaxSeeds && (Seeds.Length > 0 || provider is ConfigurationSeeds { IsAddedByHost: true });
 
         /// <summary>The seeds that the last call to <see cref="NextBatch"/> left out, because the list is longer than <see cref="MaxSeeds"/>.</summary>
         public IEnumerable<string> DeferredSeeds =>

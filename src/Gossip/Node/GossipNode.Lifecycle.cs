@@ -243,6 +243,14 @@ public sealed partial class GossipNode
     private static Task HandOverAsync(NodeRuntime runtime, CancellationToken deadline) =>
         Task.WhenAll(runtime.Services.Select(service => service.LeaveAsync(deadline)));
 
+    private async Task HandOverInTurnAsync(NodeRuntime runtime, CancellationToken deadline)
+    {
+        if (!NodeSetup.StopsInOrder(_options) || await StopOrder.WaitForTurnAsync(_context, _options.StopTimeout, deadline).ConfigureAwait(false))
+        {
+            await HandOverAsync(runtime, deadline).ConfigureAwait(false);
+        }
+    }
+
     private void StopInBackground() => _ = Task.Run(() => StopAsync());
 
     /// <summary>Opens the sockets and the stores, plugs the features into the runtime, and tries the seeds once.</summary>
@@ -259,7 +267,11 @@ public sealed partial class GossipNode
         TablePresence? presence = null;
         if (_options.Table is { } table)
         {
-            var bootstrap = NodeSetup.CreateBootstrapPlan(_options, table, plan.Advertised); // throws before the directory is locked
+            var list = runtime.AllNodes is { } seeds ? new NodeListReader(_context, seeds) : null;
+            runtime.Add(list is null ? [] : [list]);
+            var bootstrap = list is null
+                ? NodeSetup.CreateBootstrapPlan(_options, table, plan.Advertised) // throws before the directory is locked
+                : NodeSetup.CreateBootstrapPlan(table, list);
             var settings = NodeSetup.CreateRegisterSettings(_options, table, directory, _registerMetrics);
             TableOrNull = await NodeTable.OpenAsync(_context, table, settings, bootstrap, random, cancellationToken).ConfigureAwait(false);
             CoordinationOrNull = new NodeCoordination(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()));
@@ -280,7 +292,7 @@ public sealed partial class GossipNode
         var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
         GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);
         OptionWarnings.Log(_options, plan.Advertised, Logger);
-        await runtime.JoinSeedsAsync(_options.SeedsMustResolve, cancellationToken).ConfigureAwait(false);
+        await runtime.JoinSeedsAsync(_options.SeedsMustResolve && !_options.ObeysNodeList, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -306,7 +318,7 @@ public sealed partial class GossipNode
             await Task.WhenAll(
                 handlers,
                 shouldLeave ? EndLockWorkAsync(handlers, lockWork.Token) : Task.CompletedTask,
-                shouldLeave ? HandOverAsync(runtime, drain.Token) : Task.CompletedTask).ConfigureAwait(false);
+                shouldLeave ? HandOverInTurnAsync(runtime, drain.Token) : Task.CompletedTask).ConfigureAwait(false);
             if (shouldLeave)
             {
                 using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), Time);

@@ -44,6 +44,7 @@ internal static class NodeSetup
             SeedLookup.CreateResolver(options.DnsServers, time, random.NextUInt64()),
             SeedSources.Create(options.SeedsFile, options.SeedProviders, time, logger),
             onFailed);
+        setup = setup with { AllNodes = options.ObeysNodeList ? new CompleteSeeds([.. options.Seeds], setup.SeedSources, setup.Resolver) : null };
         var runtime = new NodeRuntime(setup, node.Views, node.ClientDirectory, time, logger);
         runtime.Seeds.Add(plan.Seeds, options.GuessesSeeds());
         RuntimeMetrics.Register(node.Meter, runtime);
@@ -77,6 +78,14 @@ internal static class NodeSetup
             ? plan with { Loopback = options.Machine?.Loopback ?? new MachineLoopback() }
             : plan;
     }
+
+    /// <summary>Plans with the platform's list. A list cannot show that volumes with a table are still to come, so directories also wait for a count.</summary>
+    public static BootstrapPlan CreateBootstrapPlan(TableOptions table, NodeListReader list) =>
+        new(BootstrapKind.Alone, [], MaxNodes: table.DataDirectory is null ? 0 : table.InitialNodes) { ReadList = list.Read };
+
+    /// <summary>Whether the node may be an instance of a StatefulSet. See <see cref="StopOrder"/>.</summary>
+    public static bool StopsInOrder(GossipOptions options) => options is { Client: false, Table: { Votes: true, DataDirectory: not null } }
+        && AddressMayChange(options);
 
     public static List<FactChange> GetInitialFacts(GossipOptions options, string? name, NodeDirectory? directory)
     {

@@ -203,4 +203,11 @@ internal static partial class AgreementLog
         "This node has saved its copy of the replaced {Register} as {File}. If the node was away when the successor was created, that file can hold writes "
             + "which the successor lacks. `gossip store import` reads a .backup file. Delete the file when you have checked the data.")]
     public static partial void CopySetAside(ILogger logger, string register, string file);
+
+    [LoggerMessage(
+        111,
+        LogLevel.Warning,
+        "The seeds must list all nodes, but lack this one ({Address}). It stops voting and writing, and loses its locks, until it is listed. Stop it, or have "
+        + "the platform list it even while it is not ready (publishNotReadyAddresses on Kubernetes).")]
+    public static partial void Unlisted(ILogger logger, string address);
 }

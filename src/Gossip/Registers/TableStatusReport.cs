@@ -18,7 +18,7 @@ internal static class TableStatusReport
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
             KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
-            Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : engine.DescribeStandbyTrouble(),
+            Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : engine.DescribeOwnTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
             IsPreparing = engine.AwaitsCopy,
         };
@@ -37,7 +37,7 @@ internal static class TableStatusReport
                 voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving || IsUnknown(voter) || AwaitsCopy(voter))
             : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
 
-        bool IsUnknown(AcceptorId voter) => voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node);
+        bool IsUnknown(AcceptorId voter) => voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node) && !UnlistedVoters.MayBeGivenUp(voter);
 
         // A platform that starts nodes one by one must go on to those that can repair a damaged voter.
         bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.Store != voter.Store : engine.AwaitsCopy;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net.Sockets;
+using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Security;
@@ -47,7 +48,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
         {
             ExplainKeyMismatch = (endpoint, token) => inquiry.ExplainAsync(endpoint, setup.Engine.Timing.JoinTimeout, time, token),
         };
-        Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, setup.Engine.IsClient ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
+        var isUrgent = setup.Engine.IsClient || setup.AllNodes is not null; // a new table waits until all listed nodes have met
+        Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, isUrgent ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
     }
 
     public NodeIdentity Identity { get; }
@@ -64,6 +66,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
     public ImmutableArray<INodeService> Services { get; private set; }
 
     public ITransport Transport => _transport;
+
+    public CompleteSeeds? AllNodes => _setup.AllNodes;
 
     public SocketTransport Sockets => _setup.Sockets;
 

@@ -29,4 +29,8 @@ internal sealed record RuntimeSetup(
     ClusterNames Names,
     SeedResolver Resolver,
     SeedSources SeedSources,
-    Action OnFailed);
+    Action OnFailed)
+{
+    /// <summary>The seeds, if they list all nodes.</summary>
+    public CompleteSeeds? AllNodes { get; init; }
+}

@@ -77,10 +77,10 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     }
 
     /// <summary>Finds the absent bootstrap nodes whose list has no running node. Their seeds can differ from this node's, and they may have none.</summary>
-    /// <remarks>Nodes without options need no call, because they find each other at the default ports.</remarks>
+    /// <remarks>Nodes without options need no call, because they find each other at the default ports. Nor do nodes on a list of all.</remarks>
     private IEnumerable<NodeEndpoint> FindLoneFounders(AgreementEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
         from peer in engine.Peers.Values
-        where _table.Setup.Bootstrap.Kind != BootstrapKind.Developer && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
+        where _table.Setup.Bootstrap is { Kind: not BootstrapKind.Developer, ReadList: null } && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
             && !runningLists.Contains(notice.BootstrapList) && !_runtime.Seeds.IsAlive(view, peer.Address)
         select peer.Address;
 

@@ -44,7 +44,7 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     {
         if (address.IsService)
         {
-            return await ResolveServiceAsync(address, cancellationToken).ConfigureAwait(false);
+            return await ResolveServiceAsync(address, mustBeWhole: false, cancellationToken).ConfigureAwait(false);
         }
 
         if (!address.HasSocket)
@@ -73,7 +73,16 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
             : [.. endpoints.Select(endpoint => endpoint with { Web = address.Web })];
     }
 
-    private async Task<IReadOnlyList<NodeEndpoint>> ResolveServiceAsync(GossipAddress address, CancellationToken cancellationToken)
+    /// <summary>Like <see cref="ResolveAsync"/>, but fails instead of leaving endpoints out.</summary>
+    public async ValueTask<IReadOnlyList<NodeEndpoint>> ResolveWholeAsync(GossipAddress address, CancellationToken cancellationToken)
+    {
+        var endpoints = address.IsService
+            ? await ResolveServiceAsync(address, mustBeWhole: true, cancellationToken).ConfigureAwait(false)
+            : await ResolveAsync(address, cancellationToken).ConfigureAwait(false);
+        return endpoints.Count < MaxEndpoints ? endpoints : throw new LookupException($"'{address}' has {MaxEndpoints} addresses or more");
+    }
+
+    private async Task<IReadOnlyList<NodeEndpoint>> ResolveServiceAsync(GossipAddress address, bool mustBeWhole, CancellationToken cancellationToken)
     {
         try
         {
@@ -81,7 +90,8 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
             var found = await Task.WhenAll(targets.Take(MaxEndpoints).Select(target => ResolveTargetAsync(address.Web, target, cancellationToken)))
                 .ConfigureAwait(false);
             NodeEndpoint[] endpoints = [.. found.SelectMany(static target => target.Endpoints).Distinct().Take(MaxEndpoints)];
-            return endpoints.Length > 0 ? endpoints
+            var isWhole = found.Length == targets.Count && Array.TrueForAll(found, static target => target.Problem is null);
+            return endpoints.Length > 0 && (isWhole || !mustBeWhole) ? endpoints
                 : throw CreateUnknownServiceException(
                     address, found.Select(static target => target.Problem).FirstOrDefault(static problem => problem is not null));
         }

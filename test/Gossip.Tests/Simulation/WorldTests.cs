@@ -9,6 +9,14 @@ public sealed class WorldTests
     public Task Scripts_violate_no_rule() => PlayAsync("scripts");
 
     [Fact]
+    [Long(IsPatient = true)]
+    public Task Scripts_of_listed_pods_violate_no_rule_and_planted_faults_are_found() => PlayAsync("pods");
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Listed_pods_heal_and_never_have_two_tables() => PlayAsync($"pods 1 {LongAttribute.Size(sample: 2, whole: 20)}");
+
+    [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     public Task Random_deployments_violate_no_rule() => PlayAsync($"deployments 1 {LongAttribute.Size(sample: 10, whole: 100)}");
 

@@ -29,6 +29,8 @@ internal sealed class Deployment
 
     public RegisterLedger Registers { get; }
 
+    public PlatformList List => field ??= new(this);
+
     public StoreUsers Store { get; }
 
     public MessageUsers Messages { get; }
@@ -156,7 +158,7 @@ internal sealed class Deployment
     private NodeProcess Launch(int machine, SimulatedDisk? disk, bool isClient)
     {
         World.Note($"n{machine} starts{(isClient ? " as a client" : disk is null ? "" : " with a disk")}");
-        var process = new NodeProcess(World, machine, disk, options => Configure(options, isClient), isClient ? null : _addServices);
+        var process = new NodeProcess(World, machine, disk, options => Configure(options, machine, isClient), isClient ? null : _addServices);
         Registers.Add(process);
         Messages.AddHandlers(process);
         foreach (var work in new[] { Store.CountAsync, Store.LockAsync, Messages.SendAsync, Messages.PublishOrSubscribeAsync })
@@ -167,16 +169,21 @@ internal sealed class Deployment
         return process;
     }
 
-    private void Configure(GossipOptions options, bool isClient)
+    private void Configure(GossipOptions options, int machine, bool isClient)
     {
-        (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = Layout.IsListedByPlatform && !isClient ? Layout.Nodes : 0 });
+        (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = Layout is { IsListedByPlatform: true, ListsAll: false } && !isClient ? Layout.Nodes : 0 });
         options.EncryptionKeys.Add(_key);
+        options.NodeId = Layout.IsNumbered ? $"app-{machine - 1}" : null;
         foreach (var seed in Enumerable.Range(1, Layout.Seeds))
         {
             options.Seeds.Add($"{World.Network.AddressOf(seed)}");
         }
 
-        if (Layout.IsListedByPlatform)
+        if (Layout.ListsAll)
+        {
+            options.SeedProviders.Add(List.For(machine));
+        }
+        else if (Layout.IsListedByPlatform)
         {
             options.SeedProviders.Add(SeedProvider.From(_ => new([.. Wanted.Select(instance => $"{World.Network.AddressOf(instance.Machine)}")])));
         }

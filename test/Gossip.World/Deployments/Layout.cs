@@ -8,6 +8,12 @@ namespace Gossip.World;
 internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Directories.None, bool IsLaptop = false)
 {
     public bool IsListedByPlatform => Seeds == 0 && !IsLaptop;
+
+    /// <summary>Whether the platform's list is declared to have all instances, in place of <c>InitialNodes</c>.</summary>
+    public bool ListsAll { get; init; }
+
+    /// <summary>Whether the instances have the names of a StatefulSet.</summary>
+    public bool IsNumbered { get; init; }
 }
 
 internal enum Directories

@@ -31,6 +31,7 @@ internal sealed class NodeProcess : IHostLifetime
             (_transport.StreamOnly, _transport.Listens) = (options.TcpOnly || options.Client, !options.Client);
         });
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan); // it counts real time
+        builder.Services.AddHealthChecks().RequireGossipQuorum();
         addServices?.Invoke(builder.Services);
         _host = builder.Build();
         Node = Get<GossipNode>();

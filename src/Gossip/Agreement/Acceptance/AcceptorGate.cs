@@ -8,9 +8,9 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
     /// <summary>Passes a request to the acceptor. Returns false if the request was dropped.</summary>
     public bool TryHandle(long now, NodeInstance from, AcceptorRequest request)
     {
-        if (context.HasStoreFailed)
+        if (context.HasStoreFailed || context.IsBarred)
         {
-            return false; // the store has failed, so the acceptor cannot record a promise or vote
+            return false; // the acceptor cannot record a vote, or the other nodes may have given it up
         }
 
         if (!context.Lineage.IsNone && request switch

@@ -159,6 +159,18 @@ internal sealed class Bootstrap
     /// <summary>Handles a call from a node that has a register, and that this node has not joined yet.</summary>
     public void OnCalled(long now, in NodeEndpoint from) => _call = (from, now + _timing.MissingNodesTimeout.Ticks);
 
+    /// <summary>Turns the step of taking a slot into waiting, unless the nodes on the platform's list consent.</summary>
+    public BootstrapStep Confirm(long now, BootstrapStep step, ListConsent consent)
+    {
+        if (step != BootstrapStep.Bind || consent.FindObstacle(now) is not { } obstacle)
+        {
+            return step;
+        }
+
+        WaitReason = obstacle;
+        return BootstrapStep.Wait;
+    }
+
     /// <summary>Records why the store of this node cannot take its slot in the list.</summary>
     public void Refuse(string reason) =>
         WaitReason = $"this node's store cannot take part, because {reason}: continue without this node, or remove its data directory. {DataLoss.OfDirectory}";

@@ -42,4 +42,10 @@ internal sealed record BootstrapPlan(BootstrapKind Kind, ImmutableArray<NodeEndp
 
     /// <summary>For <see cref="BootstrapKind.Developer"/>: the interface on which the node itself has bound its advertised address. Otherwise null.</summary>
     public ILoopback? Loopback { get; init; }
+
+    /// <summary>
+    /// For <see cref="BootstrapKind.Alone"/>: gets the platform's list of all nodes, whose <see cref="ListConsent"/> is needed. A first register also needs
+    /// <see cref="MaxNodes"/> on it. Null if the seeds are no such list.
+    /// </summary>
+    public Func<NodeList>? ReadList { get; init; }
 }

@@ -25,6 +25,10 @@ internal sealed record RegisterCopy(
     [Field(12)] Configuration? Configuration,
     [Field(10)] RegisterValue? Value) : AcceptorReply
 {
+    /// <summary>The plan for a new register to which the member consents, or empty. See <see cref="ListConsent"/>.</summary>
+    [Field(45, IsOptional = true)]
+    public Guid Consent { get; init; }
+
     /// <summary>
     /// The sort key of the copy: a higher rank means a later copy. Within an epoch, copies are ordered by ballot, as in Paxos phase 1, because every value
     /// accepted in a higher ballot builds on any value already chosen. The revision alone is not enough, because proposals that were never chosen also raise

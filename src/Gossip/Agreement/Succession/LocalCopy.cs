@@ -23,8 +23,11 @@ internal sealed class LocalCopy(AgreementContext context)
         }
     }
 
-    public void OnRequest(long now, NodeInstance from, RegisterCopyRequest request) =>
-        context.Outbox.Replies.Add(new GatedReply(from, DescribeCopy(now, request.Register.Id, request.WantsValue) with { Tag = request.Tag }, null, null));
+    public void OnRequest(long now, NodeInstance from, RegisterCopyRequest request)
+    {
+        var copy = DescribeCopy(now, request.Register.Id, request.WantsValue) with { Tag = request.Tag, Consent = context.Consent.Give(now) };
+        context.Outbox.Replies.Add(new GatedReply(from, copy, null, null));
+    }
 
     /// <summary>Starts a search for the latest copy of the node's register, with this node's copy as the first answer.</summary>
     public RegisterCopySearch BeginSearch(long now) => new(

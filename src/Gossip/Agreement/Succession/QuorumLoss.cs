@@ -5,7 +5,7 @@ namespace Gossip.Agreement;
 /// <summary>
 /// Determines whether a register can never decide again, because a majority of its current acceptors is lost for good. Only an acceptor's own node can prove
 /// that the acceptor is lost. The node does so by reporting a different store, or by leaving while its store is only in memory. A node that is merely
-/// unreachable proves nothing, but see <see cref="EndedProcesses"/>. Pure (no I/O or clocks).
+/// unreachable proves nothing, but see <see cref="EndedProcesses"/> and <see cref="UnlistedVoters"/>. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="Lost">The acceptors that are provably lost.</param>
 /// <param name="IsProven">Whether the provably lost acceptors are a majority.</param>
@@ -23,7 +23,12 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
 
     /// <summary>Assesses the loss from what this node knows.</summary>
     public static QuorumLoss Assess(
-        Configuration configuration, Guid incarnation, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isDamaged = false)
+        Configuration configuration,
+        Guid incarnation,
+        AcceptorId self,
+        IReadOnlyDictionary<NodeId, AgreementPeer> peers,
+        bool isDamaged = false,
+        Func<AcceptorId, bool>? isUnlisted = null)
     {
         ImmutableArray<AcceptorId> lost =
             [.. configuration.Acceptors.Where(voter => IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
@@ -37,11 +42,11 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
         };
 
         bool MayHaveCopy(AgreementPeer peer) => peer.Notice is { } notice
-            ? notice.OffersVote && !(peer.Presence == PeerPresence.Left && !notice.IsDurable)
+            ? notice.OffersVote && !(peer.Presence == PeerPresence.Left && !notice.IsDurable) && isUnlisted?.Invoke(new(peer.Id, notice.Store)) != true
             : peer.MayHaveUnopenedCopy(configuration);
 
         bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> predicate) =>
-            voter.Node == self.Node ? voter != self : peers.TryGetValue(voter.Node, out var peer) && predicate(peer);
+            voter.Node == self.Node ? voter != self : (peers.TryGetValue(voter.Node, out var peer) && predicate(peer)) || isUnlisted?.Invoke(voter) == true;
     }
 
     /// <summary>

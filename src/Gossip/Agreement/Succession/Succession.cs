@@ -12,6 +12,8 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
 
     public EndedProcesses Ended { get; } = new(context);
 
+    public EarlierDeaths Earlier { get; } = new(context);
+
     /// <summary>The search for the copy that the successor starts from, while one is running.</summary>
     public RegisterCopySearch? Search { get; private set; }
 
@@ -45,7 +47,16 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
         // only while no majority is present.
         var hasVotedForSuccessor = context.VotesForSuccessor && context.Acceptor.PreviousValue is { } before
             && before.Lineage.Incarnation == context.Lineage.Incarnation && before.Configuration.Epoch == configuration.Epoch && !context.IsQuorate;
-        var loss = QuorumLoss.Assess(configuration, context.Lineage.Incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.IsDamaged);
+        var list = context.ReadList();
+        var loss = QuorumLoss.Assess(
+            configuration,
+            context.Lineage.Incarnation,
+            context.Setup.Acceptor,
+            Ended.MarkAsLeft(),
+            context.IsDamaged,
+            voter => UnlistedVoters.IsLost(voter, list, context));
+        Earlier.Update(now);
+        loss = loss with { Unreachable = loss.Unreachable.RemoveAll(Earlier.Contains) };
         if (Loss.Update(now, context.Lineage.Incarnation, loss, hasVotedForSuccessor))
         {
             context.Report(AgreementEventKind.Lost, $"{context.Lineage}, {configuration}, lost stores {string.Join(", ", loss.Lost)}");
@@ -68,7 +79,9 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
         }
 
         var isBound = successorBootstrap.List is { } bootstrapNodes && context.Acceptor.Register == new RegisterId(bootstrapNodes.Id, 0);
-        var step = successorBootstrap.Update(now, context.Peers.Values, isBound, out var voters, context.Proposer.IsReconfiguring);
+        var peers = context.Peers.Values.Where(peer => !Earlier.Contains(peer)).ToList();
+        var step = successorBootstrap.Update(now, peers, isBound, out var voters, context.Proposer.IsReconfiguring);
+        step = successorBootstrap.Confirm(now, step, context.Consent);
         Search = step == BootstrapStep.Create ? Search : null; // search again later, when more members may be present
         switch (step)
         {

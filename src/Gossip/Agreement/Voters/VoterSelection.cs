@@ -18,10 +18,12 @@ internal sealed class VoterSelection(AgreementSetup setup)
     /// <summary>Whether the store of this node failed, so that it does not vote.</summary>
     public bool HasStoreFailed { get; set; }
 
-    /// <summary>Whether this node does not vote by intent, and not because of a failure.</summary>
-    public bool HasWithdrawn => IsLeaving || !setup.OffersVote;
+    public ListStanding Standing { get; set; }
 
-    public bool OffersVote => !HasWithdrawn && !HasStoreFailed;
+    /// <summary>Whether this node does not vote by intent, and not because of a failure.</summary>
+    public bool HasWithdrawn => IsLeaving || !setup.OffersVote || Standing == ListStanding.Withdrawn;
+
+    public bool OffersVote => !HasWithdrawn && !HasStoreFailed && Standing != ListStanding.Barred;
 
     /// <summary>Handles an acceptor whose store was replaced by another one.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
@@ -35,11 +37,6 @@ internal sealed class VoterSelection(AgreementSetup setup)
         BootstrapList? bootstrapNodes,
         AcceptorResponses responses)
     {
-        foreach (var voter in configuration.Acceptors)
-        {
-            UpdateHealth(now, voter, peers, responses.IsSilent(voter, now, setup.VoterTiming.SilenceTimeout));
-        }
-
         var preferred = setup.PreferredVoters?.Invoke();
         var candidates = peers.Values
             .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
@@ -53,6 +50,12 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
         var answering = candidates.FindAll(candidate => !responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout));
         candidates.RemoveAll(candidate => configuration.Contains(candidate.Acceptor) && !answering.Contains(candidate));
+        var hasSpare = answering.Exists(candidate => candidate.IsDurable && !configuration.HasVoterOn(candidate.Acceptor.Node));
+        foreach (var voter in configuration.Acceptors)
+        {
+            UpdateHealth(now, voter, peers, responses.IsSilent(voter, now, setup.VoterTiming.SilenceTimeout), hasSpare);
+        }
+
         var states = _health.GetStates(configuration, now);
         var remaining = Departures.CountRemaining(now, states, peers, HasWithdrawn ? default : setup.Acceptor.Node);
         if (preferred?.Acceptors.Length is { } seats and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == seats)
@@ -72,7 +75,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
             preferred?.HasVoterOn(node) == true);
     }
 
-    private void UpdateHealth(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isSilent)
+    private void UpdateHealth(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isSilent, bool hasSpare)
     {
         var isOwnNode = voter.Node == setup.Acceptor.Node;
         var peer = peers.GetValueOrDefault(voter.Node);
@@ -93,6 +96,10 @@ internal sealed class VoterSelection(AgreementSetup setup)
         else if (isOwnNode)
         {
             _health.SetMissing(voter, now, TimeSpan.Zero, HasWithdrawn);
+        }
+        else if (hasSpare && peer is { Presence: PeerPresence.Left, Notice.IsDurable: true })
+        {
+            _health.SetMissing(voter, now, TimeSpan.Zero, hasDeparted: false); // a spare node with a directory takes the seat, and no seat is dropped
         }
         else
         {

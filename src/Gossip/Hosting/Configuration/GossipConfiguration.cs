@@ -69,6 +69,7 @@ internal static partial class GossipConfiguration
         section.Flag(nameof(options.Client), value => options.Client = value);
         section.List(nameof(options.Seeds), options.Seeds);
         section.Text(nameof(options.SeedsFile), value => options.SeedsFile = value);
+        section.Flag(nameof(options.SeedsListAllNodes), value => options.SeedsListAllNodes = value);
         section.List(nameof(options.DnsServers), options.DnsServers);
         section.Flag(nameof(options.SeedsMustResolve), value => options.SeedsMustResolve = value);
         section.List(nameof(options.Tags), options.Tags, commasOnly: true);

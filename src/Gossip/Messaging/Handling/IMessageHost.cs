@@ -10,6 +10,7 @@ namespace Gossip;
 public interface IMessageHost
 {
     /// <summary>The metadata key that a host sets while it runs no handlers. A target that picks one member then prefers the others.</summary>
+    /// <remarks>The value <c>stopping</c> says that the node is about to stop.</remarks>
     const string PausedKey = "gossip.paused";
 
     /// <summary>Gets a header with the caller's ambient context, for a message that is being sent. Null if there is none.</summary>

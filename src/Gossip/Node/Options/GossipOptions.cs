@@ -85,6 +85,14 @@ public class GossipOptions
     public string? SeedsFile { get; set; }
 
     /// <summary>
+    /// Whether the seeds list <b>all</b> nodes, also those that are not ready, as a headless Service of Kubernetes or a service name of Compose does. Any
+    /// number of nodes then creates the table, without <see cref="TableOptions.InitialNodes"/>. Lost voters that have no data directory are given up once they
+    /// are off the list, so the cluster heals without a person. Set it on all nodes. Default: false.
+    /// </summary>
+    /// <remarks>A node that is off the list stops voting and writing. Never use a list that drops unhealthy nodes: a partition could split the table.</remarks>
+    public bool SeedsListAllNodes { get; set; }
+
+    /// <summary>
     /// Providers of seeds that are known only at run time. See <see cref="SeedProvider"/> for ready-made ones. Default: none. <c>AddGossip</c> adds a
     /// provider that reads the seeds in the application's configuration.
     /// </summary>
@@ -281,6 +289,10 @@ public class GossipOptions
     /// has it.
     /// </summary>
     internal bool HasSeedProviders => SeedsFile is not null || SeedProviders.Any(static provider => provider is not ConfigurationSeeds { IsAddedByHost: true });
+
+    /// <summary>Whether the seeds list all nodes, and this node may vote. Other nodes often share the configuration, and need not be listed.</summary>
+    internal bool ObeysNodeList => !Client && Table is { Votes: true }
+        && (SeedsListAllNodes || SeedProviders.Any(static provider => provider is ICompleteSeedProvider or ServiceSeeds { IsComplete: true }));
 
     /// <summary>The registered message types. Each .NET type that is sent or handled needs the same number on all nodes.</summary>
     public MessageTypeRegistry MessageTypes { get; } = new();

@@ -14,6 +14,7 @@ internal static class TableOptionsCheck
     private const string InitialNodes = $"{Table}.{nameof(TableOptions.InitialNodes)}";
     private const string InitialNodesAdvice = $"set {InitialNodes} to the number of nodes that the cluster starts with, on every node";
 
+    private const string ListsAll = nameof(GossipOptions.SeedsListAllNodes);
     private const int MaxZoneBytes = 256;
 
     /// <summary>
@@ -53,6 +54,12 @@ internal static class TableOptionsCheck
         CheckInitialNodes(table, failures);
         switch (table.Founding)
         {
+            case var founding when options.ObeysNodeList:
+                Require(founding == TableFounding.Seeds, failures,
+                    $"{ListsAll} and {Founding} = {founding} both choose the nodes that create the cluster's table: leave {Founding} out.");
+                Require(options.Seeds.Count > 0 || options.HasSeedProviders, failures,
+                    $"{ListsAll} is set, but {nameof(options.Seeds)} is empty: give the name that lists all nodes, such as that of a headless Service.");
+                break;
             case TableFounding.Seeds when table.Votes && !options.Client && table.InitialNodes == 0:
                 CheckSeeds(options.Seeds, isLoopback && !options.HasSeedProviders, failures);
                 break;
@@ -160,7 +167,7 @@ internal static class TableOptionsCheck
 
             Require(address.Ip is not null || address.Web is not null, failures,
                 $"{nameof(GossipOptions.Seeds)} contains the name '{seed}', which does not determine the nodes that create the cluster's table: "
-                + $"{InitialNodesAdvice}, or write the IP address.");
+                + $"{InitialNodesAdvice}, or write the IP address. If the name lists all nodes, set {ListsAll} instead.");
             Require(bootstrapNodes.Add(address.ToString()), failures,
                 $"{nameof(GossipOptions.Seeds)} contains '{seed}' twice, but each node that creates the table must occur once: remove one copy on every node.");
         }

@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>What a node has read of its platform's list of all nodes. Immutable and pure. Times count from the node's first lookup.</summary>
+internal sealed record NodeList
+{
+    /// <summary>How far the platform's answers may lag. The DNS server of Kubernetes usually caches them for this time.</summary>
+    public static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long an answer counts, from the start of its lookup.</summary>
+    public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long the list must be unchanged before its nodes create a register.</summary>
+    public static readonly TimeSpan StableTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a voter must be off the list before it is lost. If it runs and reads the list, it has stopped voting by then.</summary>
+    public static readonly TimeSpan LossTime = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan WithdrawalTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BarTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>The addresses. Empty while there is a <see cref="Problem"/>.</summary>
+    public ImmutableHashSet<NodeEndpoint> Nodes { get; private init; } = [];
+
+    /// <summary>Why the list is unknown, or null.</summary>
+    public string? Problem { get; private init; } = "the first lookup has not ended";
+
+    /// <summary>For how long all lookups have given <see cref="Nodes"/>.</summary>
+    public TimeSpan StableFor { get; private init; }
+
+    /// <summary>What this node may do. A failed lookup does not change it.</summary>
+    public ListStanding Standing => (ReadAt - OffSince) switch
+    {
+        { } time when time >= BarTime => ListStanding.Barred,
+        { } time when time >= WithdrawalTime => ListStanding.Withdrawn,
+        _ => ListStanding.Listed,
+    };
+
+    private TimeSpan ReadAt { get; init; }
+
+    private TimeSpan? OffSince { get; init; }
+
+    /// <summary>Adds the answer of a lookup that began at a time.</summary>
+    public NodeList With(TimeSpan time, ImmutableHashSet<NodeEndpoint> nodes, NodeEndpoint self) => nodes.IsEmpty ? WithFailure("it is empty") : new NodeList
+    {
+        Nodes = nodes,
+        Problem = null,
+        ReadAt = time,
+        StableFor = At(time).Nodes.SetEquals(nodes) ? StableFor + time - ReadAt : TimeSpan.Zero,
+        OffSince = time < MaxLag || nodes.Any(node => node.SharesAddressWith(self)) ? null : OffSince ?? time, // an early answer may predate this node
+    };
+
+    public NodeList WithFailure(string problem) => this with { Nodes = [], Problem = problem, StableFor = TimeSpan.Zero };
+
+    /// <summary>Gets what is still known at a time.</summary>
+    public NodeList At(TimeSpan time) => Problem is null && time - ReadAt > MaxAge ? WithFailure("its lookup takes too long") : this;
+}
+
+/// <summary>What follows for a node from its own place on the list.</summary>
+internal enum ListStanding
+{
+    /// <summary>The node is on the list, or does not know better.</summary>
+    Listed,
+
+    /// <summary>The node is off the list, and hands its seat over.</summary>
+    Withdrawn,
+
+    /// <summary>The node has stayed off the list. It neither votes nor writes, so its locks end with their lease.</summary>
+    Barred,
+}

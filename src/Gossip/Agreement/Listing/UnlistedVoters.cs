@@ -1,0 +1,43 @@
+using System.Buffers.Binary;
+
+namespace Gossip.Agreement;
+
+/// <summary>Decides which voters the platform's list shows to be lost. Pure (no I/O or clocks).</summary>
+/// <remarks>
+/// A store in memory, on a node that obeys the list, has a mark in its identity. Every list of voters thus says which of them may be given up, also to a
+/// node that has never met them.
+/// </remarks>
+internal static class UnlistedVoters
+{
+    /// <summary>The first 48 bits of a marked identity. The rest is random.</summary>
+    private const ulong Prefix = 0x6C69_7374_6564_0000;
+    private const ulong RandomBits = 0xFFFF;
+
+    public static Guid Mark(Guid store)
+    {
+        var bytes = store.ToByteArray(bigEndian: true);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, Prefix | (BinaryPrimitives.ReadUInt64BigEndian(bytes) & RandomBits));
+        return new Guid(bytes, bigEndian: true);
+    }
+
+    public static bool MayBeGivenUp(AcceptorId voter) => Mark(voter.Store) == voter.Store;
+
+    /// <summary>Whether a voter is lost: it is silent or barred, and other stores answer at all addresses of a list that has stayed the same.</summary>
+    public static bool IsLost(AcceptorId voter, NodeList? list, AgreementContext context) =>
+        list?.StableFor >= NodeList.LossTime && voter != context.Setup.Acceptor
+        && context.Peers.GetValueOrDefault(voter.Node) switch
+        {
+            { IsPresent: true, Notice: { } notice } peer => notice.Store != voter.Store || (notice.HasFailed && !IsListed(peer, list)),
+            var peer => peer?.IsPresent != true,
+        }
+        && MayBeGivenUp(voter) && FindSilent(list, context) is null;
+
+    public static bool IsListed(AgreementPeer peer, NodeList list) => list.Nodes.Any(node => node.SharesAddressWith(peer.Address));
+
+    /// <summary>Names the listed addresses at which no member is present, or returns null.</summary>
+    public static string? FindSilent(NodeList list, AgreementContext context) =>
+        list.Nodes.Where(node => !node.SharesAddressWith(context.Setup.Address)
+            && !context.Peers.Values.Any(peer => peer.IsPresent && node.SharesAddressWith(peer.Address))).ToList() is { Count: > 0 } silent
+            ? string.Join(", ", silent.Select(static node => $"{node}").Order(StringComparer.Ordinal))
+            : null;
+}

@@ -1,0 +1,54 @@
+using Gossip.Agreement;
+using Gossip.Discovery;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+
+namespace Gossip.Node;
+
+/// <summary>Keeps reading the platform's list of all nodes, for the table and the lock store. A busy thread pool only makes the list unknown.</summary>
+internal sealed class NodeListReader(INodeContext node, CompleteSeeds seeds) : INodeService, IAsyncDisposable
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private readonly long _startedAt = node.TimeProvider.GetTicks();
+    private volatile NodeList _list = new();
+    private Task _reading = Task.CompletedTask;
+
+    private TimeSpan Now => node.TimeProvider.Since(_startedAt);
+
+    /// <summary>Gets what is known now. Thread-safe.</summary>
+    public NodeList Read() => _list.At(Now);
+
+    public void Start() => _reading = Task.Run(RunAsync);
+
+    public void OnViewChanged(ClusterView view)
+    {
+        // The registers compare the list with the members.
+    }
+
+    public async ValueTask DisposeAsync() => await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task RunAsync()
+    {
+        while (true)
+        {
+            var (before, time) = (_list, Now);
+            try
+            {
+                _list = before.With(time, await seeds.LookUpAsync(node.Endpoint, node.Stopped).WaitAsync(node.Stopped).ConfigureAwait(false), node.Endpoint);
+            }
+            catch (Exception e) when (!node.Stopped.IsCancellationRequested)
+            {
+                _list = before.WithFailure(e.Message);
+            }
+
+            if (before.Standing == ListStanding.Listed && _list.Standing != ListStanding.Listed)
+            {
+                AgreementLog.Unlisted(node.Logger, node.Endpoint.ToString());
+            }
+
+            await Task.Delay(Pause, node.TimeProvider, node.Stopped).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Globalization;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Node;
+
+/// <summary>
+/// Lets the numbered instances of a set (<c>app-0</c>, <c>app-1</c>) stop from the highest number down. Stopping voters pass their seats to those that still
+/// run, so the seats end on the lowest numbers, which a StatefulSet of any size starts again.
+/// </summary>
+internal static class StopOrder
+{
+    /// <summary>The time in which the others get a signal that was sent to all, and gossip it.</summary>
+    private static readonly TimeSpan SignalTime = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>
+    /// Waits while a higher instance stops, unless a lower one stays. Returns false if that lasts until the deadline. This node then keeps its seat.
+    /// </summary>
+    public static async Task<bool> WaitForTurnAsync(INodeContext node, TimeSpan stopTimeout, CancellationToken deadline)
+    {
+        var listensUntil = node.TimeProvider.GetTicks() + Math.Min(SignalTime.Ticks, stopTimeout.Ticks / 4);
+        var own = Split(node.View.Local.Name);
+        while (Find(isHigher: true).Any(MayStop) && Find(isHigher: false).All(MayStop))
+        {
+            if (deadline.IsCancellationRequested)
+            {
+                return false;
+            }
+
+            await Task.Delay(Pause, node.TimeProvider, deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return true;
+
+        IEnumerable<ClusterMember> Find(bool isHigher) => node.View.Present.Where(
+            member => !member.IsLocal && Split(member.Name) is var (set, number) && set == own?.Set && isHigher == (number > own.Value.Number));
+
+        bool MayStop(ClusterMember member) => node.TimeProvider.GetTicks() < listensUntil || member.State == MemberState.Leaving
+            || (member.Metadata.TryGetValue(IMessageHost.PausedKey, out MetadataValue reason) && reason == "stopping");
+    }
+
+    private static (string Set, int Number)? Split(string name) =>
+        name.LastIndexOf('-') is > 0 and var dash && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? (name[..dash], number)
+            : null;
+}

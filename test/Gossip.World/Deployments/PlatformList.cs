@@ -1,0 +1,28 @@
+namespace Gossip.World;
+
+/// <summary>A platform's list of all instances. Each lookup can be late by its own time, so that the answers flap and differ between nodes, or fail.</summary>
+internal sealed class PlatformList(Deployment cluster)
+{
+    private readonly List<(TimeSpan Since, int[] Machines)> _history = [];
+
+    /// <summary>Gets how many seconds late a machine's next answer is.</summary>
+    public Func<int, double> Lag { get; set; } = static _ => 0;
+
+    /// <summary>Changes the answer for a machine, or throws.</summary>
+    public Func<int, int[], int[]> Distort { get; set; } = static (_, machines) => machines;
+
+    public ISeedProvider For(int machine) => new Provider(() => LookUp(machine));
+
+    private string[] LookUp(int machine)
+    {
+        var now = cluster.World.Time.Now;
+        _history.Add((now, [.. cluster.Instances.Where(static one => one.IsWanted || !one.Process.Ended.IsCompleted).Select(static one => one.Machine)]));
+        var asOf = now - TimeSpan.FromSeconds(Lag(machine));
+        return [.. Distort(machine, _history.Find(entry => entry.Since >= asOf).Machines).Select(listed => $"{cluster.World.Network.AddressOf(listed)}")];
+    }
+
+    private sealed class Provider(Func<string[]> lookUp) : ICompleteSeedProvider
+    {
+        public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) => new(lookUp());
+    }
+}

@@ -1,0 +1,177 @@
+namespace Gossip.World;
+
+/// <summary>Stories of clusters whose seeds list all instances. They must heal without a person, and never have two tables.</summary>
+internal static class Pods
+{
+    public static Layout Of(int nodes) => new(nodes, Seeds: 0) { ListsAll = true };
+
+    /// <summary>One seed: a bad list, a few events in a row, and then a calm.</summary>
+    public static async Task PlayAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, Of(world.Pick(1, 2, 3, 3, 5)));
+        var (lag, failures) = (world.Pick(0, 5, 30), world.Pick(0, 0, 0.1, 1));
+        cluster.List.Lag = world.Pick<Func<int, double>>(_ => lag, machine => machine % 2 * lag, _ => world.Between(0, lag));
+        cluster.List.Distort = (machine, listed) => world.Between(0, 1) >= failures ? listed : machine % 2 == 0 ? [] : throw new IOException("no answer");
+        for (var left = 1 + world.Random.Next(3); left > 0; left--)
+        {
+            var some = cluster.Wanted.OrderBy(_ => world.Random.NextUInt64()).Take(1 + world.Random.Next(cluster.Wanted.Count)).ToList();
+            await world.Pick<Func<Task>>(
+                () => CrashAsync(cluster, some, isReplaced: true),
+                () => CrashAsync(cluster, some, isReplaced: true),
+                () => CrashAsync(cluster, some, isReplaced: false),
+                () => cluster.ScaleAsync(world.Pick(1, 2, 3, 5)),
+                () => cluster.Faults.PauseAsync(some[0].Process, 40),
+                () => CutAsync(cluster, some, world.Pick(10, 50)))();
+            await WatchAsync(cluster, world.Between(1, 30));
+        }
+
+        cluster.List.Distort = static (_, listed) => listed;
+        await Recovery.DemandWorkingAsync(cluster);
+    }
+
+    public static async Task LoseMajorityAsync(Deployment cluster)
+    {
+        var before = await TakeTokenAsync();
+        await CrashAsync(cluster, [.. Voters(cluster).Take(2)], isReplaced: true);
+        await HealsWithinAsync(cluster, 60);
+        Demand(await TakeTokenAsync() > before, "the tokens of the successor are not higher");
+
+        async Task<long> TakeTokenAsync()
+        {
+            await using var held = await cluster[0].Node.Locks.AcquireAsync("token");
+            return held.Token;
+        }
+    }
+
+    public static async Task ScaleThroughZeroAsync(Deployment cluster)
+    {
+        await cluster.ScaleAsync(0);
+        cluster.Instances.ForEach(cluster.Replace);
+        await cluster.ScaleAsync(2);
+        await HealsWithinAsync(cluster, 20);
+    }
+
+    /// <summary>The first node's list still has only itself when the two new voters are cut off.</summary>
+    public static async Task CutBeforeListedAsync(Deployment cluster, double lag)
+    {
+        await WatchAsync(cluster, 40);
+        cluster.List.Lag = machine => machine == 1 ? lag : 0;
+        await cluster.ScaleAsync(3);
+        await cluster.World.UntilAsync(10, () => Voters(cluster).Count == 3);
+        await CutAsync(cluster, [cluster[0]], 60);
+    }
+
+    /// <summary>A planted fault: each side's list drops the nodes that it cannot reach.</summary>
+    public static Task ListOnlyReachableAsync(Deployment cluster)
+    {
+        cluster.List.Distort = static (machine, listed) => machine == 1 ? [1] : listed[1..];
+        return CutAsync(cluster, [cluster[0]], 60);
+    }
+
+    /// <summary>Two voters are deleted by force, and run on behind a partition. They still read the list.</summary>
+    public static async Task DeleteByForceAsync(Deployment cluster)
+    {
+        await WatchAsync(cluster, 30);
+        var deleted = cluster.Instances[1..];
+        await using var held = await deleted[0].Node.Locks.AcquireAsync("deleted");
+        cluster.Instances.RemoveRange(1, 2);
+        await CutAsync(cluster, deleted, 45);
+        Demand(cluster.Registers.HasSuccessor && !held.IsHeld, "the deleted voters were not given up, or kept a lock");
+        await WatchAsync(cluster, 40);
+        var write = deleted[0].Node.Store.IncrementAsync("late");
+        await ((Task)write).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Demand(write.IsFaulted, "a node that is off the list has written");
+        await Task.WhenAll(deleted.Select(cluster.CrashAsync));
+    }
+
+    /// <summary>Two voters are off the list for long, but have directories, or the seeds are not declared to list all.</summary>
+    public static async Task AwaitVotersAsync(Deployment cluster)
+    {
+        await Task.WhenAll(cluster.Instances[1..].Select(cluster.CrashAsync));
+        await cluster.ScaleAsync(1);
+        await WatchAsync(cluster, 120);
+        Demand(!cluster.Registers.HasSuccessor, "voters were given up");
+        await cluster.ScaleAsync(3);
+    }
+
+    public static async Task KillAfterEarlierDeathAsync(Deployment cluster)
+    {
+        await CrashAsync(cluster, [cluster[0]], isReplaced: true);
+        await WatchAsync(cluster, 30);
+        await CrashAsync(cluster, cluster.Instances[1..], isReplaced: false);
+        await HealsWithinAsync(cluster, 35);
+    }
+
+    public static async Task LoseOneAfterCleanStopAsync(Deployment cluster)
+    {
+        var voters = Voters(cluster);
+        voters[0].IsWanted = voters[1].IsWanted = false;
+        await cluster.StopAsync(voters[0]);
+        await cluster.World.PassAsync(3);
+        await cluster.CrashAsync(voters[1]);
+    }
+
+    /// <summary>The lowest instance gets the signal first, and the highest last.</summary>
+    public static async Task ShrinkSetThroughZeroAsync(Deployment cluster)
+    {
+        await cluster.ScaleAsync(6);
+        await Recovery.DemandWorkingAsync(cluster);
+        await Task.WhenAll(cluster.Instances.Select(async (instance, index) =>
+        {
+            await cluster.World.PassAsync(0.25 * index);
+            await cluster.StopAsync(instance);
+        }));
+        await cluster.ScaleAsync(3);
+    }
+
+    /// <summary>Passes only if the check finds the second table of a story with a planted fault.</summary>
+    public static Func<NodeWorld, Task> FindsPlanted(Layout layout, Func<Deployment, Task> story) => async world =>
+    {
+        var cluster = await Deployment.StartAsync(world, layout);
+        await world.PassAsync(6);
+        var playing = story(cluster);
+        await playing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Demand(playing.Exception?.InnerException is ViolationException && CountTables(cluster) > 1, "the planted fault was not found");
+    };
+
+    private static List<Instance> Voters(Deployment cluster) => cluster.Wanted.FindAll(static one => one.Node.TableOrNull?.Agreement.Engine.IsVoter == true);
+
+    private static async Task CrashAsync(Deployment cluster, List<Instance> instances, bool isReplaced)
+    {
+        await Task.WhenAll(instances.Select(cluster.CrashAsync));
+        instances.FindAll(_ => isReplaced).ForEach(cluster.Replace);
+        await Task.WhenAll(instances.Select(cluster.StartAsync));
+    }
+
+    private static async Task CutAsync(Deployment cluster, List<Instance> side, double seconds)
+    {
+        var cut = cluster.Faults.CutAsync([.. side.Select(static one => one.Machine)], [.. cluster.Wanted.Except(side).Select(static one => one.Machine)], seconds);
+        await WatchAsync(cluster, seconds);
+        await cut;
+    }
+
+    private static async Task WatchAsync(Deployment cluster, double seconds) =>
+        Demand(!await cluster.World.UntilAsync(seconds, () => CountTables(cluster) > 1), "two tables have a majority");
+
+    /// <summary>Counts the tables of which a majority of the voters runs and would vote, whatever the nodes know of each other.</summary>
+    private static int CountTables(Deployment cluster) => cluster.World.Processes.Where(static process => process.IsRunning)
+        .Select(static process => process.Node.TableOrNull!.Agreement.Engine).Where(static engine => engine is { IsVoter: true, Notice.HasFailed: false })
+        .GroupBy(static engine => engine.Lineage.Incarnation).Count(static voters => voters.Any(voter => voters.Count() >= voter.Configuration!.Majority));
+
+    private static async Task HealsWithinAsync(Deployment cluster, double seconds)
+    {
+        var start = cluster.World.Time.Now;
+        await Recovery.DemandWorkingAsync(cluster);
+        var taken = (cluster.World.Time.Now - start).TotalSeconds;
+        cluster.World.Result = $"healed in {taken:F0} s";
+        Demand(taken <= seconds, cluster.World.Result);
+    }
+
+    private static void Demand(bool condition, string problem)
+    {
+        if (!condition)
+        {
+            throw new ViolationException("pods", problem);
+        }
+    }
+}
