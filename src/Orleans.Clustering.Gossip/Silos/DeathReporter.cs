@@ -36,7 +36,7 @@ internal sealed partial class DeathReporter(
     /// Keeps checking and reporting a suspected or dead member until Orleans shows its silo as dead, or until the member's gossip state changes. A change from
     /// suspected to dead ends this call, and <see cref="RunAsync"/> starts a new one.
     /// </summary>
-    internal async Task ReportAsync(IClusterMembershipService membership, global::Gossip.ClusterMember suspect, SiloAddress address)
+    internal async Task ReportAsync(IClusterMembershipService membership, global::Gossip.ClusterMember suspect, SiloAddress address, bool isUnlisted = false)
     {
         var pairIndex = Rank(suspect) / ReportersAtOnce;
         try
@@ -72,7 +72,7 @@ internal sealed partial class DeathReporter(
             for (var time = options.Value.ReportDeathsAfter; await delay.WaitAsync(time, Stopping).ConfigureAwait(false); time = DeathDelay.Step)
             {
                 // A silo that returns from a partition sees living members as dead for a while. So by default its word alone is not enough.
-                await TellOrleansAsync(membership, address, isVote: options.Value.ConfiguredReportDeaths != true).ConfigureAwait(false);
+                await TellOrleansAsync(membership, address, isVote: !isUnlisted && options.Value.ConfiguredReportDeaths != true).ConfigureAwait(false);
             }
         }
 
@@ -88,6 +88,35 @@ internal sealed partial class DeathReporter(
     protected override async Task RunAsync()
     {
         var membership = (IClusterMembershipService)services.GetService(typeof(IClusterMembershipService))!;
+        var hasList = options.Value.SeedsListAllNodes || options.Value.SeedProviders.OfType<ICompleteSeedProvider>().Any();
+        await Task.WhenAll(WatchMembersAsync(membership), hasList ? WatchSuccessionsAsync(membership) : Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// All listed nodes have agreed to a successor, so the members that are still dead are off the list. One silo's word is then enough. There may be no
+    /// second one, because new silos cannot become active beside the lost ones.
+    /// </summary>
+    private async Task WatchSuccessionsAsync(IClusterMembershipService membership)
+    {
+        try
+        {
+            while (true)
+            {
+                await silo.Node.TableRecovery.NextSuccessionAsync(Stopping).ConfigureAwait(false);
+                foreach (var lost in silo.Node.View.InState(MemberState.Dead))
+                {
+                    _ = SiloAddressMetadata.SiloOf(lost) is { } address ? ReportAsync(membership, lost, address, isUnlisted: true) : null;
+                }
+            }
+        }
+        catch (GossipStateException)
+        {
+            // The node has stopped.
+        }
+    }
+
+    private async Task WatchMembersAsync(IClusterMembershipService membership)
+    {
         await foreach (var change in silo.Node.WatchAsync(Stopping).ConfigureAwait(false))
         {
             if (change.Current is { State: MemberState.Suspect or MemberState.Dead } suspect && SiloAddressMetadata.SiloOf(suspect) is { } address)

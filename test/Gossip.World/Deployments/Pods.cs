@@ -43,6 +43,30 @@ internal static class Pods
         }
     }
 
+    /// <summary>The oldest node is lost just after it has created a successor, of which no other node has a copy yet.</summary>
+    public static async Task LoseCreatorAsync(Deployment cluster)
+    {
+        await cluster.ScaleAsync(9); // five voters, so that two with a copy survive
+        cluster.IsIdle = true;
+        await WatchAsync(cluster, 10);
+        await cluster[0].Node.Store.IncrementAsync("kept");
+        await WatchAsync(cluster, 1);
+        var (voters, isLost) = (Voters(cluster), false);
+        var survivor = voters[1].Node.CoordinationOrNull!.Host!.Agreement.Engine;
+        cluster.World.Happened += () =>
+        {
+            if (!isLost && survivor is { Lineage.Ordinal: 1, Acceptor.Staged: null, Acceptor.Value: null })
+            {
+                isLost = true;
+                cluster.World.Watch(CrashAsync(cluster, [voters[0]], isReplaced: true));
+            }
+        };
+        await CrashAsync(cluster, voters[2..], isReplaced: true);
+        Demand(await cluster.World.UntilAsync(120, () => survivor.Lineage.Ordinal == 2), "the first successor was not lost");
+        await Recovery.DemandWorkingAsync(cluster);
+        Demand(await cluster[1].Node.Store.IncrementAsync("kept") == 2, "the store is empty, although a copy survived");
+    }
+
     public static async Task ScaleThroughZeroAsync(Deployment cluster)
     {
         await cluster.ScaleAsync(0);

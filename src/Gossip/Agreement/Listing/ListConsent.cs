@@ -58,7 +58,7 @@ internal sealed class ListConsent(AgreementContext context)
         list.Problem is { } problem ? $"the list of all nodes cannot be used, because {problem}"
         : !list.Nodes.Any(node => node.SharesAddressWith(context.Setup.Address)) ? Diagnosis.DescribeUnlisted(context.Setup)
         : UnlistedVoters.FindSilent(list, context) is { } silent
-            ? $"the seeds list {silent}, where no member answers: mend those instances or their network, or delete them"
+            ? $"the seeds list {silent}, where no member answers: mend those instances or their network, delete them, or list only members"
         : context.Peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice.OffersVote: true } && !UnlistedVoters.IsListed(peer, list)) is { } extra
             ? $"the seeds do not list the member {extra} yet"
         : context.Lineage.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes

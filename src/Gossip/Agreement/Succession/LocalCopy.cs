@@ -41,8 +41,16 @@ internal sealed class LocalCopy(AgreementContext context)
     {
         var (held, ballot) = GetLatestCopy(incarnation);
         var configuration = context.Lineage.Incarnation == incarnation ? context.Configuration : held?.Configuration;
+        var register = held?.GetRegisterId(default) ?? default;
+
+        // A successor that one node created can be lost before any other node has a copy. A copy of its predecessor then counts, below all epochs.
+        if (held is null && context.Setup.Bootstrap.ReadList is not null && context.Lineage.Incarnation == incarnation)
+        {
+            held = GetLatestCopy(context.Lineage.Parent).Value;
+        }
+
         return new RegisterCopy(
-            held?.GetRegisterId(default) ?? default,
+            register,
             ballot,
             held?.Position ?? Position.None,
             Math.Max(_maxHeight, held?.State.Height ?? 0),

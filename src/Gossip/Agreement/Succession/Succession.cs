@@ -22,8 +22,12 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
 
     /// <summary>Describes what the creation of a successor is waiting for.</summary>
     public string WaitReason => !Loss.IsFinal ? Loss.WaitReason
+        : ListTrouble is { } trouble ? trouble
         : Search?.Awaited is { } awaited ? RegisterCopySearch.DescribeAwaited(awaited, context.Setup.Name)
         : ActiveBootstrap.WaitReason;
+
+    /// <summary>The search for copies must not go on without a node that is still on the platform's list.</summary>
+    private string? ListTrouble => context.ReadList() is { } list ? context.Consent.DescribeTrouble(list) : null;
 
     /// <summary>Forgets the loss, because the node switches to another register.</summary>
     public void Reset()
@@ -89,7 +93,7 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
                 && !(MayVoteForSuccessor(isRecovering) && follower.TryBind(now, successorBootstrap.List!, successorBootstrap.OwnVoterId, context.Lineage)):
                 successorBootstrap.Refuse("it has already voted on another list of bootstrap nodes, whose successor may still be created");
                 break;
-            case BootstrapStep.Create when !context.Proposer.IsReconfiguring && isBound && context.Selection.OffersVote:
+            case BootstrapStep.Create when !context.Proposer.IsReconfiguring && isBound && context.Selection.OffersVote && ListTrouble is null:
                 Search ??= localCopy.BeginSearch(now);
                 if (Search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: true) is { } best)
                 {
