@@ -46,12 +46,11 @@ internal static class Pods
     /// <summary>The oldest node is lost just after it has created a successor, of which no other node has a copy yet.</summary>
     public static async Task LoseCreatorAsync(Deployment cluster)
     {
-        await cluster.ScaleAsync(9); // five voters, so that two with a copy survive
         cluster.IsIdle = true;
-        await WatchAsync(cluster, 10);
         await cluster[0].Node.Store.IncrementAsync("kept");
         await WatchAsync(cluster, 1);
         var (voters, isLost) = (Voters(cluster), false);
+        Demand(voters.Count == 5, "not each of five pods has a copy");
         var survivor = voters[1].Node.CoordinationOrNull!.Host!.Agreement.Engine;
         cluster.World.Happened += () =>
         {

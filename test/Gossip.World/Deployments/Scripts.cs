@@ -22,7 +22,7 @@ internal static class Scripts
         ["silences-of-three"] = On(new(3, Seeds: 3), Silences.PlayAsync),
         ["pods-lose-two-of-three"] = On(Pods.Of(3), Pods.LoseMajorityAsync),
         ["pods-lose-voter-of-two"] = On(Pods.Of(2), Pods.LoseMajorityAsync),
-        ["pods-lose-new-successor"] = On(Pods.Of(3), Pods.LoseCreatorAsync),
+        ["pods-lose-new-successor"] = On(Pods.Of(5), Pods.LoseCreatorAsync),
         ["pods-scale-through-zero"] = On(Pods.Of(3), Pods.ScaleThroughZeroAsync),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),

@@ -38,7 +38,7 @@ internal static class VoterPolicy
         Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, int? remaining = null)
     {
         var states = current.Acceptors.ToDictionary(voter => voter, voter => voters.GetValueOrDefault(voter));
-        var minimum = Math.Min(states.Count, remaining is { } count ? SizeFor(count) : int.MaxValue);
+        var minimum = Math.Min(states.Count, remaining is { } count ? SizeFor(count, states) : int.MaxValue);
         var next = Fill(states, candidates, GetSize(states, candidates, minimum));
         if (!IsUsable(next) && states.Count(static voter => voter.Value != VoterState.Missing) >= current.Majority)
         {
@@ -60,11 +60,15 @@ internal static class VoterPolicy
         bool IsUsable(List<AcceptorId> set) => IsCurrent(set) || set.Count(voter => states.GetValueOrDefault(voter) == VoterState.Serving) > set.Count / 2;
     }
 
+    /// <summary>Voters that the platform's list can give up take their copies with them, so there are five as soon as five nodes run.</summary>
+    private static int SizeFor(int available, Dictionary<AcceptorId, VoterState> voters) =>
+        available >= FiveVoters && voters.Keys.Any(UnlistedVoters.MayBeGivenUp) ? FiveVoters : SizeFor(available);
+
     private static int GetSize(Dictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, int minimum)
     {
         var available = voters.Where(static voter => voter.Value <= VoterState.Missing).Select(static voter => voter.Key.Node)
             .Union(candidates.Select(static candidate => candidate.Acceptor.Node));
-        return Math.Max(Math.Max(minimum, SizeFor(available.Count())), candidates.Count(static candidate => candidate.IsPreferred));
+        return Math.Max(Math.Max(minimum, SizeFor(available.Count(), voters)), candidates.Count(static candidate => candidate.IsPreferred));
     }
 
     /// <summary>Fills up to <paramref name="size"/> seats, each on another node.</summary>
