@@ -35,12 +35,14 @@ public static class GossipScheduleServiceCollectionExtensions
 
         services.AddGossip().AddMetrics().TryAddScoped<TJob>();
         services.PostConfigure<GossipOptions>(static gossip => gossip.Table ??= new TableOptions());
+        services.TryAddSingleton(static _ => new PoolWatch().Start(static () => Task.Run(static () => { })));
         services.AddKeyedSingleton(name, (provider, _) => new ScheduleRunner(
             name,
             timetable,
             (occurrence, cancellationToken) => RunAsync<TJob>(provider, occurrence, cancellationToken),
             provider.GetRequiredService<IGossipLocks>(),
             provider.GetRequiredService<IGossipStore>(),
+            provider.GetRequiredService<PoolWatch>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Schedules"),
             provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));

@@ -16,6 +16,7 @@ internal sealed partial class ScheduleRunner(
     Func<Occurrence, CancellationToken, Task> job,
     IGossipLocks locks,
     IGossipStore store,
+    PoolWatch pool,
     Meter meter,
     ILogger logger,
     TimeProvider time) : BackgroundService, IHostedLifecycleService, IHealthCheck
@@ -24,6 +25,9 @@ internal sealed partial class ScheduleRunner(
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
+    /// <summary>How late a job may be before a starved leader resigns.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
     /// <summary>A wait reads the wall clock again after this time, because that clock can be set.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
 
@@ -31,7 +35,13 @@ internal sealed partial class ScheduleRunner(
     private readonly Histogram<double> _durations = meter.CreateHistogram<double>("gossip.schedule.duration", "s", "How long the job ran.");
     private volatile Exception? _failure;
 
+    /// <summary>Each resignation in a row adds patience, so a job still starts if all nodes are slow.</summary>
+    private int _resignations;
+
     private string Key => Prefix + name;
+
+    /// <summary>The expression has an entry of its own, because nodes of 0.3 accept only a time in the record.</summary>
+    private string ExpressionKey => "schedule-expressions/" + name;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
         _failure is { } error ? HealthCheckResult.Degraded($"The schedule '{name}' has failed: {error.Message}", error) : HealthCheckResult.Healthy());
@@ -52,6 +62,7 @@ internal sealed partial class ScheduleRunner(
             try
             {
                 await locks.LeadAsync(Key, LeadAsync, options: null, stoppingToken).ConfigureAwait(false);
+                await Task.Yield(); // a node that has resigned is no candidate until its pool works
             }
             catch (Exception e) when (stoppingToken.IsCancellationRequested
                 || e is GossipStateException { State: GossipNodeState.Stopping or GossipNodeState.Stopped })
@@ -80,24 +91,77 @@ internal sealed partial class ScheduleRunner(
         953, LogLevel.Warning, "The job of the schedule '{Name}' was cancelled for {Time}, because this node stops leading. That occurrence is not repeated.")]
     private static partial void LogCancelled(ILogger logger, string name, DateTimeOffset time);
 
+    [LoggerMessage(954, LogLevel.Information, "The schedule '{Name}' is next due at {Time:O}. This node leads it.")]
+    private static partial void LogNext(ILogger logger, string name, DateTimeOffset time);
+
+    [LoggerMessage(955, LogLevel.Information, "The schedule '{Name}' has another expression or time zone, so no occurrence before {Time:O} counts as missed.")]
+    private static partial void LogChanged(ILogger logger, string name, DateTimeOffset time);
+
+    [LoggerMessage(
+        956,
+        LogLevel.Warning,
+        "This node resigns as the leader of the schedule '{Name}', because its thread pool is too busy to start the job. Look for code that blocks threads.")]
+    private static partial void LogResigned(ILogger logger, string name);
+
+    [LoggerMessage(957, LogLevel.Warning, "The schedule '{Name}' may miss {Time}: its leader resigned, and could not pass it on. Check whether the job ran.")]
+    private static partial void LogNotPassedOn(ILogger logger, string name, DateTimeOffset time, Exception error);
+
     private async Task LeadAsync(GossipLock leadership, CancellationToken cancellationToken)
+    {
+        var term = new Term(Patience * (_resignations + 1), time);
+        pool.Starved += term.OnStarved;
+        try
+        {
+            var first = await Task.WhenAny(FollowTimetableAsync(term, leadership, cancellationToken), term.Abandoned).ConfigureAwait(false);
+            await first.ConfigureAwait(false);
+            _resignations++;
+            LogResigned(logger, name);
+        }
+        finally
+        {
+            pool.Starved -= term.OnStarved;
+            _failure = null; // the next leader reports from now on
+        }
+    }
+
+    /// <summary>Returns only after a resignation.</summary>
+    private async Task FollowTimetableAsync(Term term, GossipLock leadership, CancellationToken cancellationToken)
     {
         try
         {
-            var entry = await store.GetAsync(Key, cancellationToken).ConfigureAwait(false)
-                ?? await RecordAsync(time.GetUtcNow(), leadership, cancellationToken).ConfigureAwait(false);
-            for (var last = DateTimeOffset.ParseExact(entry.ReadText(), "O", CultureInfo.InvariantCulture); ;)
+            var last = await ReadLastAsync(leadership, cancellationToken).ConfigureAwait(false);
+            DateTimeOffset? logged = null;
+            while (true)
             {
-                var now = time.GetUtcNow();
+                var (now, previous) = (time.GetUtcNow(), last);
                 var (next, skipped) = timetable.Next(last, now);
+                var undo = new Lazy<Task>(() => UndoAsync(next, previous, leadership));
+                if (!(next > now ? term.TryExpect(next) : term.TryExpect(now, () => undo.Value)))
+                {
+                    return;
+                }
+
                 if (next > now)
                 {
                     var wait = next - now + TimeSpan.FromMilliseconds(1); // timers round down
+                    if (logged is null || (logged != next && wait > LongestWait))
+                    {
+                        logged = next;
+                        LogNext(logger, name, next);
+                    }
+
                     await Task.Delay(wait < LongestWait ? wait : LongestWait, time, cancellationToken).ConfigureAwait(false);
                     continue;
                 }
 
-                entry = await RecordAsync(last = next, leadership, cancellationToken).ConfigureAwait(false);
+                var entry = await RecordAsync(last = next, leadership, cancellationToken).ConfigureAwait(false);
+                if (!term.TryStartJob())
+                {
+                    await undo.Value.ConfigureAwait(false);
+                    return;
+                }
+
+                _resignations = 0;
                 if (skipped > 0)
                 {
                     LogSkipped(logger, name, skipped, next);
@@ -107,9 +171,46 @@ internal sealed partial class ScheduleRunner(
                 await RunAsync(new Occurrence(next, entry.Version, leadership), cancellationToken).ConfigureAwait(false);
             }
         }
-        finally
+        catch (GossipException) when (term.HasResigned)
         {
-            _failure = null; // the next leader reports from now on
+            // The lock is released, and the next leader goes on.
+        }
+    }
+
+    /// <summary>Gets the time after which occurrences are due. A new or changed schedule begins at the present.</summary>
+    private async Task<DateTimeOffset> ReadLastAsync(GossipLock leadership, CancellationToken cancellationToken)
+    {
+        var expression = (await store.GetAsync(ExpressionKey, cancellationToken).ConfigureAwait(false))?.ReadText();
+        var entry = await store.GetAsync(Key, cancellationToken).ConfigureAwait(false)
+            ?? await RecordAsync(Timetable.Beginning(time.GetUtcNow()), leadership, cancellationToken).ConfigureAwait(false);
+        var last = DateTimeOffset.ParseExact(entry.ReadText(), "O", CultureInfo.InvariantCulture);
+        if ((expression is not null && expression != timetable.Text) || timetable.IsForeign(last))
+        {
+            var now = time.GetUtcNow();
+            last = Timetable.Beginning(now > last ? now : last);
+            await RecordAsync(last, leadership, cancellationToken).ConfigureAwait(false);
+            LogChanged(logger, name, last);
+        }
+
+        if (expression != timetable.Text)
+        {
+            await store.SetAsync(ExpressionKey, timetable.Text, new SetOptions { While = leadership }, cancellationToken).ConfigureAwait(false);
+        }
+
+        return last;
+    }
+
+    /// <summary>Takes back the record of an occurrence that this node will not start, so the next leader starts it.</summary>
+    private async Task UndoAsync(DateTimeOffset occurrence, DateTimeOffset previous, GossipLock leadership)
+    {
+        try
+        {
+            var text = previous.ToString("O", CultureInfo.InvariantCulture);
+            await store.SetAsync(Key, text, new SetOptions { While = leadership }, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (GossipException e)
+        {
+            LogNotPassedOn(logger, name, occurrence, e);
         }
     }
 

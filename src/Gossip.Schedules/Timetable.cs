@@ -10,6 +10,12 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
     /// <summary>Another node takes over within 12 s of a crash.</summary>
     private static readonly TimeSpan Lateness = TimeSpan.FromMinutes(1);
 
+    /// <summary>The expression in its normal form, and the time zone.</summary>
+    public string Text => $"{expression} {zone.Id}";
+
+    /// <summary>Gets the record of a schedule that begins at a time. Unlike an occurrence, it is never a whole second.</summary>
+    public static DateTimeOffset Beginning(DateTimeOffset time) => IsWholeSecond(time) ? time.AddTicks(1) : time;
+
     /// <exception cref="ArgumentException">The expression is invalid or never due, or the rule is unknown.</exception>
     public static Timetable Parse(string cron, ScheduleOptions options, DateTimeOffset now)
     {
@@ -40,6 +46,11 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
 
         return (next, skipped);
     }
+
+    /// <summary>Whether a record is the occurrence of another expression. Nodes of 0.3 leave no other sign of theirs.</summary>
+    public bool IsForeign(DateTimeOffset last) => IsWholeSecond(last) && After(last.AddSeconds(-1)) != last;
+
+    private static bool IsWholeSecond(DateTimeOffset time) => time.Ticks % TimeSpan.TicksPerSecond == 0;
 
     private DateTimeOffset After(DateTimeOffset time) => expression.GetNextOccurrence(time, zone) ?? throw new InvalidOperationException(
         $"The schedule '{expression}' has no occurrence after {time:O}.");

@@ -50,6 +50,7 @@ public sealed class ScheduleTests
     {
         await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
         using var meter = new Meter("schedules");
+        using var pool = new PoolWatch();
         ConcurrentQueue<(string Node, Occurrence Occurrence)> runs = [];
         var runners = cluster.Nodes.Select(node => new ScheduleRunner(
             "job",
@@ -57,6 +58,7 @@ public sealed class ScheduleTests
             (occurrence, _) => Task.Run(() => runs.Enqueue((node.Key, occurrence)), CancellationToken.None),
             node.Value.Locks,
             node.Value.Store,
+            pool,
             meter,
             NullLogger.Instance,
             cluster.Time)).ToList();
