@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
 using Gossip;
 using Gossip.ServiceDiscovery;
+using Microsoft.Extensions.Http;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -36,8 +38,11 @@ public static class GossipDiscoveryServiceCollectionExtensions
         services.AddSingleton(static provider => new MemberUrls(
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),
+            provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value,
             provider.GetRequiredService<IMeterFactory>().Create("Gossip")));
         services.AddHostedService(static provider => provider.GetRequiredService<MemberUrls>()).AddHostedService<UrlPublisher>();
+        services.AddSingleton<EarlyRequests>();
+        services.PostConfigureAll<HttpClientFactoryOptions>(static options => options.HttpMessageHandlerBuilderActions.Add(MemberHandler.Install));
 
         // First, because the provider that passes a name on to DNS takes every name that has no endpoint yet.
         services.Insert(0, ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, MemberEndpointProviderFactory>());

@@ -14,7 +14,7 @@ internal sealed class MemberEndpointProviderFactory(MemberUrls urls) : IServiceE
         public ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
         {
             endpoints.AddChangeToken(urls.ChangeToken);
-            foreach (var url in urls.Find(query.ServiceName, query.IncludedSchemes))
+            foreach (var url in urls.Find(query))
             {
                 var endpoint = ServiceEndpoint.Create(new UriEndPoint(url));
                 endpoint.Features.Set<IServiceEndpointProvider>(this);

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Primitives;
+using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Gossip.ServiceDiscovery;
 
@@ -11,23 +12,34 @@ internal sealed class MemberUrls : BackgroundService
     public const int MessageType = 122;
 
     private readonly IGossipMembers _members;
+    private readonly ServiceDiscoveryOptions _options;
     private readonly Lock _gate = new();
     private CancellationTokenSource _changed = new();
     private string[] _offers = [];
 
-    public MemberUrls(IGossipMembers members, IGossipMessaging messages, Meter meter)
+    public MemberUrls(IGossipMembers members, IGossipMessaging messages, ServiceDiscoveryOptions options, Meter meter)
     {
-        _members = members;
+        (_members, _options) = (members, options);
         messages.HandleRequest(MessageType, ConfirmWithdrawalAsync); // for as long as the node runs
         meter.CreateObservableUpDownCounter("gossip.discovery.members", () => (long)_offers.Length, "{member}", "The members that offer a URL.");
     }
 
     public static IReadOnlyList<string> Schemes { get; } = [Uri.UriSchemeHttps, Uri.UriSchemeHttp];
 
-    /// <summary>Fires at the next change. Get it before <see cref="Find"/>.</summary>
+    /// <summary>Fires at the next change. Get it before <see cref="Find(ServiceEndpointQuery)"/>.</summary>
     public IChangeToken ChangeToken => new CancellationChangeToken(Volatile.Read(ref _changed).Token);
 
     public static string KeyOf(string scheme) => $"url.{scheme}";
+
+    /// <summary>Finds the URLs for a query: only with allowed schemes, and with the query's port if it has one.</summary>
+    public List<Uri> Find(ServiceEndpointQuery query)
+    {
+        var hasScheme = query.IncludedSchemes.Count > 0;
+        var urls = query.EndpointName is null ? Find(query.ServiceName, _options.ApplyAllowedSchemes(hasScheme ? query.IncludedSchemes : Schemes)) : [];
+        return urls.Count > 0 && Uri.TryCreate(hasScheme ? $"{query}" : $"any://{query}", UriKind.Absolute, out var asked) && !asked.IsDefaultPort
+            ? [.. urls.Select(url => new UriBuilder(url) { Port = asked.Port }.Uri).Distinct()]
+            : urls;
+    }
 
     /// <summary>Finds the URLs of the members with a tag, for the first scheme that any offers. Suspected members count only if none is alive.</summary>
     public List<Uri> Find(string tag, IReadOnlyList<string> schemes)
@@ -35,7 +47,7 @@ internal sealed class MemberUrls : BackgroundService
         var tagged = _members.View.Members.Where(member => member.Tags.Contains(tag, StringComparer.OrdinalIgnoreCase)).ToList(); // host names have no case
         return new[] { MemberState.Alive, MemberState.Suspect }
             .SelectMany(
-                _ => schemes.Count > 0 ? schemes : Schemes,
+                _ => schemes,
                 (state, scheme) => tagged.Where(member => member.State == state).Select(one => UrlOf(one, scheme)))
             .Select(static urls => urls.OfType<Uri>().ToList())
             .FirstOrDefault(static urls => urls.Count > 0) ?? [];

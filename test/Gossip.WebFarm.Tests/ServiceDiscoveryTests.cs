@@ -84,7 +84,7 @@ public sealed class ServiceDiscoveryTests
         Assert.Equal(url, UrlPublisher.Reachable(listening, IPAddress.Parse(node))?.AbsoluteUri);
 
     private static Task UntilOfferedAsync(WebApplication app, int count) => Awaiting.UntilAsync(async () =>
-        app.Get<MemberUrls>().Find("orders", []).Count == count
+        app.Get<MemberUrls>().Find("orders", MemberUrls.Schemes).Count == count
         && (await app.Get<Microsoft.Extensions.ServiceDiscovery.ServiceEndpointResolver>().GetEndpointsAsync("http://orders", Token)).Endpoints.Count == count);
 
     private static Task<WebApplication> StartAsync(LocalCluster cluster, string name, string tag = "orders", Func<bool>? isReady = null, bool? drains = null) =>
