@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
@@ -6,6 +7,9 @@ namespace Gossip.WebFarm.Tests.Caching;
 [Real]
 public sealed class GossipHybridCacheTests
 {
+    private static readonly HybridCacheEntryOptions CopyOnly =
+        new() { Flags = HybridCacheEntryFlags.DisableDistributedCache | HybridCacheEntryFlags.DisableUnderlyingData };
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -20,7 +24,7 @@ public sealed class GossipHybridCacheTests
         foreach (var node in script.Nodes.Keys)
         {
             Assert.Equal("a", await GetAsync(script, node, computed: node));
-            Assert.NotNull(script.Nodes[node].Cache.ReadHere("hkey"));
+            Assert.Equal("a", await GetAsync(script, node, "computed", CopyOnly));
         }
 
         await script.Cluster.RunAsync(ChangeAsync(script.Hybrid("b"), way), Token);
@@ -83,10 +87,10 @@ public sealed class GossipHybridCacheTests
     [Fact]
     public async Task Null_is_cached_but_a_failure_and_an_oversized_value_are_not()
     {
-        await using var script = await CacheScript.StartAsync("a");
+        await using var script = await CacheScript.StartAsync("a", new() { MaxBytes = 8 << 20 });
         var cache = script.Hybrid("a");
         await Assert.ThrowsAsync<IOException>(() => cache.GetOrCreateAsync<string>("key", _ => throw new IOException(), cancellationToken: Token).AsTask());
-        var oversized = new string('x', GossipCacheOptions.MaxValueBytes + 1);
+        var oversized = new string('x', 5 << 20);
         Assert.Equal(oversized.Length, (await GetAsync(script, "a", oversized))?.Length);
         Assert.Null(await GetAsync(script, "a", computed: null));
         Assert.Null(await GetAsync(script, "a", computed: "other"));
@@ -98,16 +102,57 @@ public sealed class GossipHybridCacheTests
         await using var script = await CacheScript.StartAsync("ab");
         var local = new HybridCacheEntryOptions { Flags = HybridCacheEntryFlags.DisableDistributedCacheWrite, Expiration = TimeSpan.FromMinutes(2) };
         var lookup = new HybridCacheEntryOptions { Flags = HybridCacheEntryFlags.DisableUnderlyingData };
-        await script.Cluster.RunAsync(script.Hybrid("a").SetAsync("key", "mine", local, cancellationToken: Token).AsTask(), Token);
+        var cache = script.Services("a", services => services.AddSingleton(script.Cluster.Time)).GetRequiredService<HybridCache>();
+        await script.Cluster.RunAsync(cache.SetAsync("key", "mine", local, cancellationToken: Token).AsTask(), Token);
 
-        Assert.Equal("mine", await GetAsync(script, "a", "computed", lookup));
+        Assert.Equal("mine", await GetAsync(script, cache, "computed", lookup));
         Assert.Null(await GetAsync(script, "b", "computed", lookup));
         await script.Cluster.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
-        Assert.Null(await GetAsync(script, "a", "computed", lookup));
+        Assert.Null(await GetAsync(script, cache, "computed", lookup));
+    }
+
+    [Fact]
+    public async Task Node_that_missed_a_removal_serves_no_copy_during_the_cut_or_after_it()
+    {
+        await using var script = await CacheScript.StartAsync("abc");
+        await GetAsync(script, "c", "old");
+        Assert.Equal("old", await GetAsync(script, "c", null, CopyOnly));
+
+        script.Cluster.Cut("c");
+        await script.SettledAsync("a", "b");
+        await script.Cluster.RunAsync(ChangeAsync(script.Hybrid("a"), "key"), Token);
+        Assert.Null(await GetAsync(script, "c", null, CopyOnly));
+        script.Cluster.Heal();
+        await script.SettledAsync();
+        Assert.Null(await GetAsync(script, "c", null, CopyOnly));
+    }
+
+    [Fact]
+    public async Task Caller_without_tags_does_not_get_a_shared_value_whose_tag_was_removed()
+    {
+        await using var script = await CacheScript.StartAsync("a");
+        var (cache, began, database) = (script.Hybrid("a"), new TaskCompletionSource(), new TaskCompletionSource<string>());
+        var slow = cache.GetOrCreateAsync("key", Compute, tags: ["tag"], cancellationToken: Token).AsTask();
+        await script.Cluster.RunAsync(began.Task, Token);
+
+        await script.Cluster.RunAsync(ChangeAsync(cache, "tag"), Token);
+        var later = cache.GetOrCreateAsync("key", _ => ValueTask.FromResult("new"), cancellationToken: Token).AsTask();
+        database.SetResult("old");
+        Assert.Equal("old", await script.Cluster.RunAsync(slow, Token));
+        Assert.Equal("new", await script.Cluster.RunAsync(later, Token));
+
+        ValueTask<string> Compute(CancellationToken token)
+        {
+            began.SetResult();
+            return new(database.Task);
+        }
     }
 
     private static Task<string?> GetAsync(CacheScript script, string node, string? computed, HybridCacheEntryOptions? options = null) =>
-        script.Cluster.RunAsync(script.Hybrid(node).GetOrCreateAsync("key", _ => ValueTask.FromResult(computed), options, ["tag"], Token).AsTask(), Token);
+        GetAsync(script, script.Hybrid(node), computed, options);
+
+    private static Task<string?> GetAsync(CacheScript script, HybridCache cache, string? computed, HybridCacheEntryOptions? options) =>
+        script.Cluster.RunAsync(cache.GetOrCreateAsync("key", _ => ValueTask.FromResult(computed), options, ["tag"], Token).AsTask(), Token);
 
     private static Task ChangeAsync(HybridCache cache, string way) => way switch
     {

@@ -1,0 +1,214 @@
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.Logging;
+using static Microsoft.Extensions.Caching.Hybrid.HybridCacheEntryFlags;
+
+namespace Gossip.Caching;
+
+/// <summary>
+/// A <see cref="HybridCache"/> whose writes and removals reach the local copies of all nodes. .NET's own implementation offers no way to drop a copy
+/// that is just being loaded, and its removals by tag depend on the nodes' clocks.
+/// </summary>
+internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridValues values, HybridCacheOptions defaults, ILogger logger) : HybridCache
+{
+    /// <summary>As in .NET's own implementation.</summary>
+    private static readonly TimeSpan DefaultExpiration = TimeSpan.FromMinutes(5);
+
+    private readonly SharedLoads _loads = new(cache, copies);
+
+    public override ValueTask<T> GetOrCreateAsync<TState, T>(
+        string key,
+        TState state,
+        Func<TState, CancellationToken, ValueTask<T>> factory,
+        HybridCacheEntryOptions? options = null,
+        IEnumerable<string>? tags = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(factory);
+        cancellationToken.ThrowIfCancellationRequested();
+        var flags = FlagsOf(options);
+        if (!CheckKey(key))
+        {
+            return flags.HasFlag(DisableUnderlyingData) ? default : factory(state, cancellationToken);
+        }
+
+        return FindCopy<T>(key, flags) is { } copy ? new(copy.Get()) : LoadSharedAsync(key, Describe(key, options, tags), state, factory, cancellationToken);
+    }
+
+    public override async ValueTask SetAsync<T>(
+        string key, T value, HybridCacheEntryOptions? options = null, IEnumerable<string>? tags = null, CancellationToken cancellationToken = default)
+    {
+        if (!CheckKey(key))
+        {
+            return;
+        }
+
+        var entry = Describe(key, options, tags);
+        var (item, copy) = Write(entry, value);
+        await cache.StartAsync(cancellationToken).ConfigureAwait(false);
+        if (entry.Flags.HasFlag(DisableDistributedCacheWrite))
+        {
+            copies.Set(key, copy, entry.LocalLifetime);
+            return;
+        }
+
+        var watch = new KeyWatch(key, cache.Term);
+        copies.Watch(watch);
+        try
+        {
+            await cache.WriteAsync(CheckSize(copy) ? item : CacheItem.Removal(item.Key), isEverywhere: true, cancellationToken).ConfigureAwait(false);
+            copies.Keep(watch, copy, entry.LocalLifetime, ownWrites: 1);
+        }
+        finally
+        {
+            copies.Unwatch(watch);
+        }
+    }
+
+    public override ValueTask RemoveAsync(string key, CancellationToken cancellationToken = default) =>
+        key is { Length: > KeySpace.MaxLength } ? default : cache.WriteAsync(CacheItem.Removal(Key(key)), isEverywhere: true, cancellationToken);
+
+    public override ValueTask RemoveByTagAsync(string tag, CancellationToken cancellationToken = default) =>
+        tag is null ? default : cache.WriteAsync(CacheItem.Removal(Tag(tag)), isEverywhere: true, cancellationToken);
+
+    private static string Key(string key) => KeySpace.Key(KeySpace.Hybrid, key);
+
+    private static string Tag(string tag) => KeySpace.Key(KeySpace.HybridTag, tag);
+
+    private static TimeSpan? LocalLifetimeOf(HybridCacheEntryOptions? options) =>
+        options?.Expiration < options?.LocalCacheExpiration ? options?.Expiration : options?.LocalCacheExpiration ?? options?.Expiration;
+
+    private HybridCacheEntryFlags FlagsOf(HybridCacheEntryOptions? options) => options?.Flags ?? defaults.DefaultEntryOptions?.Flags ?? None;
+
+    private HybridValue<T>? FindCopy<T>(string key, HybridCacheEntryFlags flags) => (flags & DisableLocalCacheRead) == None ? copies.Find<T>(key) : null;
+
+    private bool CheckKey(string key)
+    {
+        var limit = Math.Min(defaults.MaximumKeyLength, KeySpace.MaxLength);
+        var isValid = !string.IsNullOrWhiteSpace(key) && key.Length <= limit && !key.AsSpan().ContainsAnyInRange('\0', '\u001f');
+        if (!isValid)
+        {
+            logger.InvalidKey(limit);
+        }
+
+        return isValid;
+    }
+
+    private bool CheckSize<T>(HybridValue<T> value)
+    {
+        var limit = Math.Min(defaults.MaximumPayloadBytes, GossipCacheOptions.MaxValueBytes);
+        if (value.Size > limit)
+        {
+            logger.NotShared(typeof(T), value.Size, limit);
+        }
+
+        return value.Size <= limit;
+    }
+
+    private Entry Describe(string key, HybridCacheEntryOptions? options, IEnumerable<string>? tags)
+    {
+        var item = CacheItem.Removal(Key(key)) with
+        {
+            Tags = [LocalCopies.Wildcard, .. tags?.Select(Tag) ?? []],
+            Lifetime = (options?.Expiration ?? defaults.DefaultEntryOptions?.Expiration ?? DefaultExpiration) is { Ticks: > 0 } time ? time : TimeSpan.Zero,
+        };
+        var (flags, local) = (FlagsOf(options), LocalLifetimeOf(options) ?? LocalLifetimeOf(defaults.DefaultEntryOptions) ?? DefaultExpiration);
+        return new(item, flags, flags.HasFlag(DisableLocalCacheWrite) ? TimeSpan.Zero : local);
+    }
+
+    /// <summary>An immutable value that is stored nowhere needs neither bytes nor a size, so its type need not be serializable.</summary>
+    private (CacheItem Item, HybridValue<T> Value) Write<T>(Entry entry, T value) =>
+        HybridValue<T>.IsImmutable && entry.Flags.HasFlag(DisableLocalCacheWrite | DisableDistributedCacheWrite)
+            ? (entry.Item, HybridValues.Reused(value, entry.Item.Tags, 0))
+            : values.Write(entry.Item, value);
+
+    private async ValueTask<T> LoadSharedAsync<TState, T>(
+        string key, Entry entry, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
+    {
+        await cache.StartAsync(cancellationToken).ConfigureAwait(false);
+        var value = await _loads.RunAsync(
+            new(key, typeof(T), entry.Flags),
+            entry.Item.Tags,
+            (watch, shared) => LoadAsync(entry, watch, () => factory(state, shared), shared),
+            cancellationToken).ConfigureAwait(false);
+        return ((HybridValue<T>)value).Get();
+    }
+
+    /// <summary>Reads the value from its owners, or else computes it. A failure of the cache does not fail the call.</summary>
+    private async Task<HybridValue> LoadAsync<T>(Entry entry, KeyWatch watch, Func<ValueTask<T>> compute, CancellationToken cancellationToken)
+    {
+        Mark? mark = null;
+        try
+        {
+            // Another load may have ended since the caller's miss.
+            if ((FindCopy<T>(watch.Key, entry.Flags) ?? await ReadAsync<T>(entry, watch, cancellationToken).ConfigureAwait(false)) is { } found)
+            {
+                return found;
+            }
+
+            if ((entry.Flags & (DisableUnderlyingData | DisableDistributedCacheWrite)) == None)
+            {
+                mark = await cache.MarkAsync(entry.Item.Key, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (GossipCacheException e)
+        {
+            logger.NotCached(e);
+        }
+
+        if (entry.Flags.HasFlag(DisableUnderlyingData))
+        {
+            return HybridValues.Reused<T>(default!, [], 0);
+        }
+
+        var (item, value) = Write(entry, await compute().ConfigureAwait(false));
+        if (entry.Flags.HasFlag(DisableDistributedCacheWrite))
+        {
+            copies.Keep(watch, value, entry.LocalLifetime, isLocalOnly: true);
+        }
+        else if (mark is not null && watch.Writes == 0) // the owners do not notice a write between the miss and the mark
+        {
+            await FillAsync(entry with { Item = item }, value, watch, mark, cancellationToken).ConfigureAwait(false);
+        }
+
+        return value;
+    }
+
+    private async ValueTask<HybridValue<T>?> ReadAsync<T>(Entry entry, KeyWatch watch, CancellationToken cancellationToken)
+    {
+        if (entry.Flags.HasFlag(DisableDistributedCacheRead)
+            || await cache.ReadAsync(entry.Item.Key, cancellationToken).ConfigureAwait(false) is not { } item
+            || values.LifetimeOf(item) is not { Ticks: > 0 } lifetime)
+        {
+            return null;
+        }
+
+        var value = values.Read<T>(item);
+        copies.Keep(watch, value, lifetime < entry.LocalLifetime ? lifetime : entry.LocalLifetime);
+        return value;
+    }
+
+    private async Task FillAsync<T>(Entry entry, HybridValue<T> value, KeyWatch watch, Mark mark, CancellationToken cancellationToken)
+    {
+        // A value that may replace another one must also reach the local copies.
+        var isRefresh = entry.Flags.HasFlag(DisableDistributedCacheRead);
+        try
+        {
+            var fits = CheckSize(value);
+            if (!fits && isRefresh)
+            {
+                await cache.WriteAsync(CacheItem.Removal(entry.Item.Key), isEverywhere: true, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (!fits || await cache.TryFillAsync(entry.Item, mark, isRefresh, cancellationToken).ConfigureAwait(false))
+            {
+                copies.Keep(watch, value, entry.LocalLifetime, ownWrites: isRefresh ? 1 : 0);
+            }
+        }
+        catch (Exception e) when (e is ArgumentException or GossipCacheException)
+        {
+            logger.NotCached(e);
+        }
+    }
+
+    private sealed record Entry(CacheItem Item, HybridCacheEntryFlags Flags, TimeSpan LocalLifetime);
+}

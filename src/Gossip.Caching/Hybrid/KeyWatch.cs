@@ -1,0 +1,38 @@
+namespace Gossip.Caching;
+
+/// <summary>Records the invalidations that arrive while the value of a key is read, computed or written. Thread-safe.</summary>
+internal sealed class KeyWatch(string key, long term)
+{
+    /// <summary>Bounds the memory of a factory that never ends. Beyond it, all tags count as removed.</summary>
+    private const int MaxTags = 1024;
+
+    private readonly HashSet<string> _removedTags = new(StringComparer.Ordinal);
+    private int _writes;
+
+    /// <summary>The application's key, without a letter of <see cref="KeySpace"/>.</summary>
+    public string Key => key;
+
+    /// <summary>The node's term when the watch began.</summary>
+    public long Term => term;
+
+    public int Writes => Volatile.Read(ref _writes);
+
+    public void NoteWrite() => Interlocked.Increment(ref _writes);
+
+    /// <summary>Any tag can matter, because the tags of a stored value are unknown until it arrives.</summary>
+    public void NoteRemoval(string tag)
+    {
+        lock (_removedTags)
+        {
+            _removedTags.Add(_removedTags.Count < MaxTags ? tag : LocalCopies.Wildcard);
+        }
+    }
+
+    public bool IsAnyRemoved(string[] tags)
+    {
+        lock (_removedTags)
+        {
+            return _removedTags.Overlaps(tags);
+        }
+    }
+}
