@@ -10,7 +10,7 @@ internal sealed class GossipBackplane(NotificationBus bus) : IFusionCacheBackpla
 
     public void Subscribe(BackplaneSubscriptionOptions options)
     {
-        _channel = options.ChannelName ?? "";
+        _channel = bus.Application is null ? options.ChannelName ?? "" : $"{bus.Application}/{options.ChannelName}";
         bus.Subscribe(this, _channel, bytes =>
         {
             var message = BackplaneMessage.FromByteArray(bytes);

@@ -3,6 +3,7 @@ using Gossip;
 using Gossip.Fusion;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using ZiggyCreatures.Caching.Fusion;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -16,14 +17,16 @@ public static class GossipFusionCacheBuilderExtensions
     public static IFusionCacheBuilder WithGossipBackplane(this IFusionCacheBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.AddGossip().AddMetrics().TryAddSingleton(static provider => new NotificationBus(
+        builder.Services.AddGossipApplication("cache", needsMember: true).AddMetrics().TryAddSingleton(static provider => new NotificationBus(
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.FusionCache"),
-            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
-        builder.Services.AddOptions<GossipOptions>().Validate(
-            static node => !node.Client, "FusionCache's backplane works only on members of the cluster. Remove Gossip:Client.");
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System)
+        {
+            Application = provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName,
+            StartNode = provider.GetService<GossipNode>() is { } node ? () => node.EnsureStartedAsync(CancellationToken.None) : () => Task.CompletedTask,
+        });
         builder.Services.AddHostedService(static provider => provider.GetRequiredService<NotificationBus>());
         return builder.WithBackplane(static provider => new GossipBackplane(provider.GetRequiredService<NotificationBus>()));
     }

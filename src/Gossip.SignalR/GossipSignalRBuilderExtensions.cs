@@ -4,6 +4,7 @@ using Gossip.SignalR;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -26,15 +27,17 @@ public static class GossipSignalRBuilderExtensions
             return builder;
         }
 
-        services.AddGossip().AddMetrics().AddLogging();
-        services.AddOptions<GossipOptions>().Validate(
-            static node => !node.Client, "SignalR works only on members of the cluster. Remove Gossip:Client.");
+        services.AddGossipApplication("hubs", needsMember: true).AddMetrics().AddLogging();
         services.AddSingleton(static provider => new Backplane(
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.SignalR"),
-            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
+            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System)
+        {
+            Application = provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName,
+            StartNode = provider.GetService<GossipNode>() is { } node ? () => node.EnsureStartedAsync(CancellationToken.None) : () => Task.CompletedTask,
+        });
         services.TryAddSingleton(typeof(IHubPresence<>), typeof(HubPresence<>));
         services.AddHostedService<BackplaneService>();
         services.AddHealthChecks().AddCheck<BackplaneService>("gossip-signalr", tags: ["ready"]);

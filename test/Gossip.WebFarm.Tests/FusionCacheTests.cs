@@ -45,6 +45,25 @@ public sealed class FusionCacheTests
     }
 
     [Fact]
+    public async Task Stalled_node_is_waited_for_once_and_catches_up()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        using var meter = new Meter("fusion");
+        using var sender = new NotificationBus(cluster["a"], cluster["a"].Messages, meter, NullLogger.Instance, cluster.Time);
+        using var receiver = new NotificationBus(cluster["b"], cluster["b"].Messages, meter, NullLogger.Instance, cluster.Time);
+        ConcurrentQueue<byte> received = [];
+        receiver.Subscribe(this, "prices", bytes => new(Task.Run(() => received.Enqueue(bytes[0]), Token)));
+        var stall = new Stall(cluster["b"]);
+
+        await cluster.RunAsync(sender.PublishAsync("prices", [1], Token), Token);
+        Assert.True(sender.PublishAsync("prices", [2], Token).IsCompletedSuccessfully);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(12), Token);
+        Assert.True(sender.PublishAsync("prices", [3], Token).IsCompletedSuccessfully);
+        stall.End();
+        await cluster.UntilAsync(() => received.ToHashSet().Count == 3, cancellationToken: Token);
+    }
+
+    [Fact]
     public async Task Node_that_was_cut_off_gets_the_notifications_that_it_missed()
     {
         await using var cluster = await GossipTestCluster.StartAsync("a", "b");

@@ -9,15 +9,14 @@ namespace Gossip.SignalR;
 /// </summary>
 internal sealed class Backplane : IDisposable
 {
-    /// <summary>Above this backlog a send waits. Callers that do not await it can go on to the second, and then messages are dropped.</summary>
-    private const int WaitBytes = 4 << 20;
-    private const int DropBytes = 64 << 20;
-
     /// <summary>A change waits for batches, so changes must leave most of a node's handlers free.</summary>
     private const int GroupChangesAtOnce = 32;
 
     /// <summary>Longer than the cluster needs to declare a lost host dead.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>Longer than a call waits, because a node cannot catch up with one that has stopped.</summary>
+    private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(2);
 
     private static readonly byte[] Synced = new Frame(FrameKind.Synced, "", "", []).Encode();
 
@@ -53,6 +52,11 @@ internal sealed class Backplane : IDisposable
     /// <summary>Completes when the gossip node stops.</summary>
     public Task Running { get; }
 
+    public string? Application { get; init; }
+
+    /// <summary>Starts the gossip node, if a hub is used before the host has started it.</summary>
+    public Func<Task> StartNode { get; init; } = static () => Task.CompletedTask;
+
     public NodeId Self => _members.View.Local.Id;
 
     /// <summary>The members that do not take this node's frames, each with the reason.</summary>
@@ -61,13 +65,22 @@ internal sealed class Backplane : IDisposable
         .Select(static peer => $"{peer.Instance.Id.DisplayName}: {peer.Outbox.Failure}")
         .ToList());
 
+    public HubState Hub(Type type) => Hub(Application is null ? type.FullName! : $"{Application}/{type.FullName}");
+
     public HubState Hub(string name) => Locked(() => _hubs.TryGetValue(name, out var hub) ? hub : _hubs[name] = new HubState(name, this));
 
-    /// <summary>Starts a call when this node knows the connections of the members that it joined. Before that, a message would miss them.</summary>
+    /// <summary>Starts a call when this node knows the connections of the members that it joined, except those that are slow.</summary>
     public Task WhenReadyAsync(Func<Task> call) =>
-        _start.IsOpen ? call() : _joined.Task.IsCompleted ? _start.RunAsync(call) : WithPatienceAsync(_start.RunAsync(call));
+        _start.IsOpen ? call() : _joined.Task.IsCompleted ? _start.RunAsync(call) : JoinAsync(_start.RunAsync(call));
 
-    /// <summary>Changes one of this node's connections. Completes when all nodes know of it, so that their later messages take it into account.</summary>
+    /// <summary>Waits for the connections of slow members, too.</summary>
+    public Task WhenAllKnownAsync() => AtMostAsync(LongWait, static peer => peer.Known.Task);
+
+    /// <summary>Gets the nodes that may have unknown recipients. Call it before looking for the known ones.</summary>
+    public List<Doubt> GetDoubts() =>
+        Locked(() => _peers.Values.Select(static peer => peer.Outbox.GetDoubt(peer.Known.Task.IsCompleted)).OfType<Doubt>().ToList());
+
+    /// <summary>Changes one of this node's connections. Completes when each node knows of it, or has a <see cref="Doubt"/>.</summary>
     public Task AnnounceAsync(Frame change, LocalClient? client = null)
     {
         var (hub, encoded) = (Hub(change.Hub), change.Encode());
@@ -85,43 +98,42 @@ internal sealed class Backplane : IDisposable
         return FlushAsync();
     }
 
-    /// <summary>Waits until the other nodes have all frames so far. Gives up on a member that is alive and does not take them.</summary>
-    public Task FlushAsync() => WithPatienceAsync(Task.WhenAll(Locked(() => _peers.Values.Select(static peer => peer.Outbox.FlushAsync()).ToList())));
+    /// <summary>Sends the last frames before the node stops.</summary>
+    public Task DrainAsync() => AtMostAsync(DrainTime, static peer => peer.Outbox.FlushAsync());
 
-    /// <summary>Queues a message for a node. Completes at once, unless much is waiting for that node.</summary>
+    /// <inheritdoc cref="Outbox.AddMessageAsync"/>
     public Task SendAsync(NodeInstance to, byte[] frame)
     {
-        var outbox = Locked(() => _peers.GetValueOrDefault(to)?.Outbox);
-        var isQueued = outbox is { Backlog: < DropBytes, Ended.IsCompleted: false };
-        _metrics.CountMessage(isQueued);
-        if (!isQueued)
+        if (OutboxOf(to) is { } outbox)
         {
-            return outbox?.Backlog >= DropBytes
-                ? Task.FromException(new IOException($"{to.Id.DisplayName} does not keep up: 64 MiB of messages are waiting for it. Await each send."))
-                : Task.CompletedTask;
+            return outbox.AddMessageAsync(frame);
         }
 
-        outbox!.Add(frame);
-        return outbox.Backlog < WaitBytes ? Task.CompletedTask : WithPatienceAsync(outbox.FlushAsync());
+        _metrics.CountMessage(isQueued: false);
+        return Task.CompletedTask;
     }
 
-    /// <summary>Has another node change the groups of its connection, after the messages that were sent so far.</summary>
+    /// <summary>Has another node change the groups of its connection, in order with this node's messages.</summary>
     public async Task AskAsync(NodeInstance node, Frame change, CancellationToken cancellationToken)
     {
-        var request = Batch.Encode(Batch.NoSession, 0, [change.Encode()]);
-        await WithPatienceAsync(Locked(() => _peers.GetValueOrDefault(node)?.Outbox.FlushAsync() ?? Task.CompletedTask)).ConfigureAwait(false);
-        await _asking.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        if (OutboxOf(node) is not { } outbox)
         {
-            await _messages.RequestAsync(node.Id, Batch.GroupChangeType, request, new() { Timeout = 2 * Patience }, cancellationToken).ConfigureAwait(false);
+            return;
         }
-        catch (GossipException) when (_members.View.Find(node.Id) is not { } member || !IsPeer(member) || member.Instance != node)
+
+        using var patience = new CancellationTokenSource(Outbox.Patience, _time);
+        outbox.AddRequest(change.Encode());
+        await outbox.WaitAsync().ConfigureAwait(false);
+        if (outbox.IsLegacy)
         {
-            // The connection has gone with its node.
+            // Version 0.3 ignores the change in the session, so only waiting keeps the order.
+            await outbox.FlushAsync().WaitAsync(LongWait, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await RequestAsync(node, [change.Encode()], cancellationToken).ConfigureAwait(false);
         }
-        finally
+        else if (!outbox.IsBehind)
         {
-            _asking.Release();
+            // The change is made. This only waits until the other nodes have it.
+            await RequestAsync(node, [], patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -145,22 +157,48 @@ internal sealed class Backplane : IDisposable
     private (int Local, int All) CountConnections() =>
         Locked(() => (_hubs.Values.Sum(static hub => hub.Directory.LocalCount), _hubs.Values.Sum(static hub => hub.Directory.Count)));
 
-    private async Task WithPatienceAsync(Task waiting)
+    private Outbox? OutboxOf(NodeInstance node) => Locked(() => _peers.GetValueOrDefault(node)?.Outbox);
+
+    private Task FlushAsync() => Task.WhenAll(Locked(() => _peers.Values.Select(static peer => peer.Outbox.WaitAsync()).ToList()));
+
+    private async Task AtMostAsync(TimeSpan limit, Func<Peer, Task> wait) =>
+        await Task.WhenAll(Locked(() => _peers.Values.Select(wait).ToList())).WaitAsync(limit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task RequestAsync(NodeInstance node, byte[][] changes, CancellationToken cancellationToken)
     {
+        var request = Batch.Encode(Batch.NoSession, 0, changes);
+        await _asking.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await waiting.WaitAsync(Patience, _time).ConfigureAwait(false);
+            await _messages.RequestAsync(node.Id, Batch.GroupChangeType, request, new() { Timeout = 2 * LongWait }, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GossipException) when (_members.View.Find(node.Id) is not { } member || !IsPeer(member) || member.Instance != node)
+        {
+            // The connection has gone with its node.
+        }
+        finally
+        {
+            _asking.Release();
+        }
+    }
+
+    private async Task JoinAsync(Task queued)
+    {
+        await StartNode().ConfigureAwait(false);
+        try
+        {
+            await queued.WaitAsync(LongWait, _time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            _logger.NoAnswer(Patience, string.Join("; ", Failures));
+            _logger.NotJoined();
         }
     }
 
     private async Task OpenAsync()
     {
         await _joined.Task.ConfigureAwait(false);
-        await WithPatienceAsync(Task.WhenAll(Locked(() => _peers.Values.Select(static peer => peer.Known.Task).ToList()))).ConfigureAwait(false);
+        await Task.WhenAll(FlushAsync(), AtMostAsync(Outbox.Patience, static peer => peer.Known.Task)).ConfigureAwait(false);
         _start.Open();
     }
 
@@ -214,13 +252,8 @@ internal sealed class Backplane : IDisposable
     private void BeginSession(Peer peer)
     {
         peer.HasSpoken = false;
-        var outbox = peer.Outbox = new Outbox(peer.Instance.Id, ++_lastSession, _messages, _time);
-        foreach (var frame in _hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name)))
-        {
-            outbox.Add(frame.Encode());
-        }
-
-        outbox.Add(Synced);
+        var outbox = peer.Outbox = new Outbox(peer.Instance, ++_lastSession, _messages, _metrics, _logger, _time);
+        outbox.Begin(_hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name)).Select(static frame => frame.Encode()).Append(Synced));
         _ = FollowAsync(peer, outbox);
     }
 
@@ -232,11 +265,6 @@ internal sealed class Backplane : IDisposable
             // A member that answered that it has no hubs may have got them since.
             if ((beginsAnew || peer.HasSpoken) && _peers.GetValueOrDefault(peer.Instance) == peer && peer.Outbox == outbox)
             {
-                if (beginsAnew)
-                {
-                    _logger.BeginsAnew(peer.Instance.Id.DisplayName);
-                }
-
                 BeginSession(peer);
                 foreach (var hub in _hubs.Values)
                 {
@@ -254,13 +282,14 @@ internal sealed class Backplane : IDisposable
     {
         var (receipt, applying) = Admit(request.Sender, Batch.Read(request.Payload.Encoded));
         await applying.WaitAsync(cancellationToken).ConfigureAwait(false);
+        receipt = receipt == Receipt.Applied ? OutboxOf(request.Sender)?.Standing ?? Receipt.Outdated : receipt;
         return MessagePayload.FromBytes(new[] { (byte)receipt });
     }
 
     private async ValueTask<MessagePayload> ChangeGroupsAsync(MessageContext request, CancellationToken cancellationToken)
     {
         var changes = Batch.Read(request.Payload.Encoded).Frames.Where(static frame => frame.Kind is FrameKind.Join or FrameKind.Leave);
-        await Task.WhenAll(changes.Select(change => AnnounceAsync(change))).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(changes.Select(change => AnnounceAsync(change)).Append(FlushAsync())).WaitAsync(cancellationToken).ConfigureAwait(false);
         return MessagePayload.Empty;
     }
 
@@ -331,6 +360,7 @@ internal sealed class Backplane : IDisposable
                 return; // a late change must not bring back a connection of a member that has died
             }
 
+            peer.Outbox.CountChange();
             if (change.Kind == FrameKind.Synced && peer.Beginning is { } beginning)
             {
                 Forget(peer);
@@ -341,6 +371,10 @@ internal sealed class Backplane : IDisposable
             else if (peer.Beginning is not null)
             {
                 peer.Beginning.Add(change);
+            }
+            else if (change.Kind is FrameKind.Join or FrameKind.Leave && Hub(change.Hub).Directory.Find(change.Id) is { Client: not null })
+            {
+                _ = AnnounceAsync(change); // not awaited, or two nodes that ask each other would hold up each other's batches
             }
             else if (change.Kind != FrameKind.Synced)
             {

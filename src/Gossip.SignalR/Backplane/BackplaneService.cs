@@ -4,12 +4,21 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.SignalR;
 
 /// <summary>Creates the backplane before the node starts, sends its last messages before the node stops, and reports its health.</summary>
-internal sealed class BackplaneService(Backplane backplane) : IHostedService, IHealthCheck
+internal sealed class BackplaneService(Backplane backplane) : IHostedLifecycleService, IHealthCheck
 {
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public async Task StopAsync(CancellationToken cancellationToken) =>
-        await backplane.FlushAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await backplane.DrainAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Services that stop after this one may have sent more.</summary>
+    public Task StoppedAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
         backplane.Running.IsCompleted ? HealthCheckResult.Unhealthy("SignalR reaches no other node, because gossip has stopped.", backplane.Running.Exception)

@@ -10,7 +10,7 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
 {
     public const int MessageType = 121;
 
-    /// <summary>Asks the receiver to change the groups of its own connections. Such a batch has <see cref="NoSession"/>.</summary>
+    /// <summary>Asks the receiver to change its connections' groups, and to wait for the others. Such a batch has <see cref="NoSession"/>.</summary>
     public const int GroupChangeType = 124;
 
     public const long NoSession = 0;
@@ -55,6 +55,7 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
 /// <summary>The one byte of the reply to a <see cref="Batch"/>.</summary>
 internal enum Receipt : byte
 {
+    /// <summary>The reply of version 0.3, which reads <see cref="Current"/> and <see cref="Outdated"/> as this, too.</summary>
     Applied = 1,
 
     /// <summary>The receiver does not see the sender as a member yet.</summary>
@@ -62,4 +63,10 @@ internal enum Receipt : byte
 
     /// <summary>The receiver has dropped the sender's connections, and needs a new session.</summary>
     BeginAnew,
+
+    /// <summary>Applied. The sender has every change of the receiver that was waited for, and the receiver will wait for the next one.</summary>
+    Current,
+
+    /// <summary>Applied. The sender may lack changes of the receiver's connections.</summary>
+    Outdated,
 }

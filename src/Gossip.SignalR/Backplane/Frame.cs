@@ -11,7 +11,7 @@ internal enum FrameKind : byte
     Connect,
     Disconnect,
 
-    /// <summary>The id is a connection, and the names are groups.</summary>
+    /// <summary>The id is a connection, and the names are groups. For a connection of the receiver, it asks for that change.</summary>
     Join,
     Leave,
 

@@ -1,42 +1,147 @@
+using Microsoft.Extensions.Logging;
+
 namespace Gossip.SignalR;
 
 /// <summary>
 /// Sends frames to one node, in order and once. One batch is under way at a time, and what is added meanwhile forms the next. An outbox serves one
 /// session. Thread-safe.
 /// </summary>
-internal sealed class Outbox(NodeId to, long session, IGossipMessaging messages, TimeProvider time)
+internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging messages, SignalRMetrics metrics, ILogger logger, TimeProvider time)
 {
+    /// <summary>The longest time that a call waits for another node.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+
     private const int BatchBytes = 256 << 10;
+    private const int WaitBytes = 4 << 20;
+    private const int MaxBytes = 64 << 20;
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>How long <see cref="Receipt.Current"/> holds: less than the node waits for its next change.</summary>
+    private static readonly TimeSpan Lease = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Longer than the cluster needs to declare a lost host dead.</summary>
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
-    private readonly Queue<byte[]> _frames = [];
+    private readonly Queue<(byte[] Bytes, Doubt? Doubt)> _frames = [];
     private readonly Queue<(long Position, TaskCompletionSource Done)> _flushes = [];
     private readonly TaskCompletionSource<bool> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _added;
     private long _acknowledged;
     private long _number;
+    private long _taken;
+    private long _beginningEnd;
+    private long _requestsEnd;
+    private long _changes;
+    private long _sentAt;
+    private long? _currentAt;
+    private Receipt _receipt;
+    private bool _tookAll;
     private bool _isSending;
 
-    /// <summary>Completes when the outbox takes no more frames. True if the node wants a new session.</summary>
+    /// <summary>Completes when the outbox takes no more frames. True if a new session must follow.</summary>
     public Task<bool> Ended => _ended.Task;
-
-    /// <summary>The bytes that the node has not acknowledged.</summary>
-    public long Backlog => Volatile.Read(ref _added) - Volatile.Read(ref _acknowledged);
 
     /// <summary>Why the last attempt failed, or null.</summary>
     public string? Failure { get; private set; }
 
-    public void Add(byte[] frame)
+    /// <summary>Whether the node has exceeded <see cref="Patience"/>, and has not caught up since.</summary>
+    public bool IsBehind { get; private set; }
+
+    /// <summary>Whether the node runs version 0.3.</summary>
+    public bool IsLegacy => _receipt == Receipt.Applied;
+
+    /// <summary>The receipt for a batch from the node.</summary>
+    public Receipt Standing
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return IsBehind || _flushes.Count > 0 || _acknowledged < _beginningEnd || Ended.IsCompleted ? Receipt.Outdated : Receipt.Current;
+            }
+        }
+    }
+
+    /// <summary>The beginning does not count, because a new session could not shorten it.</summary>
+    private long Backlog => _added - Math.Max(_acknowledged, _beginningEnd);
+
+    private bool IsPrompt => time.GetElapsedTime(_sentAt) < Patience;
+
+    public void Begin(IEnumerable<byte[]> frames)
     {
         lock (_gate)
         {
-            if (Ended.IsCompleted)
+            foreach (var frame in frames)
+            {
+                Add(frame);
+            }
+
+            _beginningEnd = _added;
+        }
+    }
+
+    /// <summary>Notes that a change of the node's connections has arrived.</summary>
+    public void CountChange() => Interlocked.Increment(ref _changes);
+
+    /// <summary>Returns null if this node has every change that the node has completed.</summary>
+    public Doubt? GetDoubt(bool knowsConnections)
+    {
+        lock (_gate)
+        {
+            var lacksChanges = !knowsConnections || _acknowledged < _requestsEnd;
+            return Ended.IsCompleted || (!lacksChanges && _currentAt is { } at && time.GetElapsedTime(at) < Lease)
+                ? null
+                : new Doubt(to, this, _number, lacksChanges ? null : Volatile.Read(ref _changes));
+        }
+    }
+
+    /// <summary>Queues a change of one of the node's own connections.</summary>
+    public void AddRequest(byte[] frame)
+    {
+        lock (_gate)
+        {
+            Add(frame);
+            _requestsEnd = _added;
+        }
+    }
+
+    /// <summary>Queues a message. Completes at once, unless much is waiting.</summary>
+    public Task AddMessageAsync(byte[] frame)
+    {
+        lock (_gate)
+        {
+            if (Backlog >= MaxBytes && !IsBehind)
+            {
+                metrics.CountMessage(isQueued: false);
+                return Task.FromException(new IOException($"{to.Id.DisplayName} does not keep up: 64 MiB of messages are waiting for it. Await each send."));
+            }
+
+            Add(frame);
+            metrics.CountMessage(!Ended.IsCompleted);
+
+            // A node that answers promptly again must not lose messages to a sender that is merely faster.
+            var waits = IsBehind ? Backlog >= MaxBytes / 2 && IsPrompt : Backlog >= WaitBytes;
+            return waits ? WithPatienceAsync(FlushAsync()) : Task.CompletedTask;
+        }
+    }
+
+    public void Add(byte[] frame, Doubt? doubt = null)
+    {
+        lock (_gate)
+        {
+            if (IsBehind && Backlog >= MaxBytes)
+            {
+                logger.Overflowed(to.Id.DisplayName);
+                End(beginsAnew: true);
+            }
+
+            if (Ended.IsCompleted || (doubt is not null && Backlog >= WaitBytes))
             {
                 return;
             }
 
-            _frames.Enqueue(frame);
+            _frames.Enqueue((frame, doubt));
             _added += frame.Length;
             if (!_isSending)
             {
@@ -51,7 +156,7 @@ internal sealed class Outbox(NodeId to, long session, IGossipMessaging messages,
     {
         lock (_gate)
         {
-            if (Backlog == 0 || Ended.IsCompleted)
+            if (_acknowledged == _added || Ended.IsCompleted)
             {
                 return Task.CompletedTask;
             }
@@ -62,23 +167,42 @@ internal sealed class Outbox(NodeId to, long session, IGossipMessaging messages,
         }
     }
 
+    /// <summary>Flushes for at most <see cref="Patience"/>, and not at all while the node is behind.</summary>
+    public Task WaitAsync() => IsBehind ? Task.CompletedTask : WithPatienceAsync(FlushAsync());
+
     public void End(bool beginsAnew = false)
     {
         lock (_gate)
         {
             _ended.TrySetResult(beginsAnew);
             _frames.Clear();
-            Acknowledge(_added - _acknowledged);
+            Acknowledge(_taken = _added);
+        }
+    }
+
+    private async Task WithPatienceAsync(Task flush)
+    {
+        await flush.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            IsBehind |= !flush.IsCompleted;
         }
     }
 
     private async Task SendAsync()
     {
-        for (List<byte[]> batch = []; _number == 0 || TakeNext(batch);)
+        for (var batch = TakeNext(); batch is not null; batch = CompleteBatch())
         {
-            var payload = Batch.Encode(session, _number++, batch);
+            var payload = Batch.Encode(session, _number - 1, batch);
+            var hasWarned = false;
             while (!Ended.IsCompleted && !await TrySendAsync(payload).ConfigureAwait(false))
             {
+                if (!hasWarned && time.GetElapsedTime(_sentAt) >= WarnAfter)
+                {
+                    hasWarned = true;
+                    logger.NoAnswer(to.Id.DisplayName, Failure);
+                }
+
                 await Task.Delay(RetryPause, time).ConfigureAwait(false);
             }
         }
@@ -88,11 +212,12 @@ internal sealed class Outbox(NodeId to, long session, IGossipMessaging messages,
     {
         try
         {
-            var reply = await messages.RequestAsync(to, Batch.MessageType, payload).ConfigureAwait(false);
-            var receipt = reply.Encoded.Span is [var only] ? (Receipt)only : Receipt.NotYet;
-            Failure = receipt == Receipt.NotYet ? "it does not see this node as a member" : null;
-            if (receipt == Receipt.BeginAnew)
+            var reply = await messages.RequestAsync(to.Id, Batch.MessageType, payload).ConfigureAwait(false);
+            _receipt = reply.Encoded.Span is [var only] ? (Receipt)only : Receipt.NotYet;
+            Failure = _receipt == Receipt.NotYet ? "it does not see this node as a member" : null;
+            if (_receipt == Receipt.BeginAnew && !Ended.IsCompleted)
             {
+                logger.BeginsAnew(to.Id.DisplayName);
                 End(beginsAnew: true);
             }
         }
@@ -111,25 +236,57 @@ internal sealed class Outbox(NodeId to, long session, IGossipMessaging messages,
         return Failure is null;
     }
 
-    /// <summary>Replaces the batch that was acknowledged with the next one. Returns false if there is none.</summary>
-    private bool TakeNext(List<byte[]> batch)
+    private List<byte[]>? CompleteBatch()
     {
         lock (_gate)
         {
-            Acknowledge(Ended.IsCompleted ? 0 : batch.Sum(static frame => frame.Length));
-            batch.Clear();
-            for (var size = 0; size < BatchBytes && _frames.TryDequeue(out var frame); size += frame.Length)
-            {
-                batch.Add(frame);
-            }
-
-            return _isSending = batch.Count > 0;
+            _currentAt = _receipt == Receipt.Outdated ? null : _sentAt;
+            IsBehind &= !(_tookAll && IsPrompt); // under steady traffic the outbox is never empty
+            Acknowledge(_taken);
+            return TakeNext();
         }
     }
 
-    private void Acknowledge(long bytes)
+    /// <summary>Returns null if there is no next batch. An empty one begins the session, or fetches the receipt for a doubt.</summary>
+    private List<byte[]>? TakeNext()
     {
-        _acknowledged += bytes;
+        lock (_gate)
+        {
+            List<byte[]> batch = [];
+            var size = 0;
+            while (size < BatchBytes && _frames.TryPeek(out var next) && (next.Doubt?.Batch ?? 0) < _number)
+            {
+                _taken += _frames.Dequeue().Bytes.Length;
+                if (next.Doubt is { } doubt)
+                {
+                    if (_currentAt is not null && doubt.Changes == Volatile.Read(ref _changes))
+                    {
+                        continue;
+                    }
+
+                    metrics.CountMessage(isQueued: true);
+                }
+
+                batch.Add(next.Bytes);
+                size += next.Bytes.Length;
+            }
+
+            if (batch.Count == 0 && _frames.Count == 0)
+            {
+                Acknowledge(_taken);
+                (_isSending, IsBehind) = (false, false);
+                return null;
+            }
+
+            (_tookAll, _sentAt) = (_number > 0 && size < BatchBytes, time.GetTimestamp());
+            _number++;
+            return batch;
+        }
+    }
+
+    private void Acknowledge(long position)
+    {
+        _acknowledged = position;
         while (_flushes.TryPeek(out var flush) && flush.Position <= _acknowledged)
         {
             _flushes.Dequeue().Done.SetResult();

@@ -15,7 +15,7 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
 
     private const int InvocationIdLength = 24;
 
-    private readonly HubState _hub = backplane.Hub(typeof(THub).FullName!);
+    private readonly HubState _hub = backplane.Hub(typeof(THub));
 
     public override Task OnConnectedAsync(HubConnectionContext connection) => backplane.WhenReadyAsync(() =>
     {
@@ -72,6 +72,11 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
     {
         ArgumentNullException.ThrowIfNull(connectionId);
         await backplane.WhenReadyAsync(static () => Task.CompletedTask).ConfigureAwait(false);
+        if (_hub.Find(connectionId) is null)
+        {
+            await backplane.WhenAllKnownAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         var message = new InvocationMessage(RandomNumberGenerator.GetHexString(InvocationIdLength), methodName, args);
         var (id, connection) = (message.InvocationId!, _hub.Find(connectionId));
         if (connection is null || new Invocation(connection, typeof(T)) is var invocation && !_hub.TryOpen(id, invocation))
@@ -121,12 +126,14 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
         ArgumentNullException.ThrowIfNull(connectionId);
         ArgumentNullException.ThrowIfNull(groupName);
         await backplane.WhenReadyAsync(static () => Task.CompletedTask).ConfigureAwait(false);
-        if (_hub.Find(connectionId) is { } connection)
+        var (change, doubts) = (new Frame(kind, _hub.Name, connectionId, [groupName]), backplane.GetDoubts());
+        var changing = _hub.Find(connectionId) switch
         {
-            var change = new Frame(kind, _hub.Name, connectionId, [groupName]);
-            await (connection.Client is null ? backplane.AskAsync(connection.Node, change, cancellationToken) : backplane.AnnounceAsync(change))
-                .WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
+            null => Task.WhenAll(doubts.Where(static one => !one.Outbox.IsLegacy).Select(one => backplane.AskAsync(one.Node, change, cancellationToken))),
+            { Client: null } remote => backplane.AskAsync(remote.Node, change, cancellationToken),
+            _ => backplane.AnnounceAsync(change),
+        };
+        await changing.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private Task SendAsync(FrameKind kind, IReadOnlyList<string> names, IReadOnlyList<string> excluded, InvocationMessage message, CancellationToken token) =>
@@ -137,12 +144,31 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
         FrameKind kind, IReadOnlyList<string> names, IReadOnlyList<string> excluded, InvocationMessage invocation, CancellationToken cancellationToken)
     {
         var (message, skipped) = (new SerializedHubMessage(invocation), excluded.ToHashSet(StringComparer.Ordinal));
-        var found = names.Where(static name => name is not null)
-            .SelectMany(name => _hub.Find(kind, name), static (name, connections) => (Name: name, Connections: connections))
-            .Where(one => !Array.TrueForAll(one.Connections, connection => skipped.Contains(connection.Id)));
-        List<Task> waits = [];
-        foreach (var node in found.GroupBy(static one => one.Connections[0].Node))
+        var given = names.Where(static name => name is not null);
+        string[] wanted = [.. kind == FrameKind.ToGroups ? given : given.Distinct(StringComparer.Ordinal)]; // as SignalR does on one server
+        var doubts = backplane.GetDoubts();
+        var found = wanted.SelectMany(name => _hub.Find(kind, name), static (name, connections) => (Name: name, Connections: connections))
+            .Where(one => !Array.TrueForAll(one.Connections, connection => skipped.Contains(connection.Id)))
+            .ToLookup(static one => one.Connections[0].Node);
+        var areAllFound = wanted.Length == 0 || (kind == FrameKind.ToConnections && found.Sum(static node => node.Count()) == wanted.Length);
+        var forAny = areAllFound || doubts.Count == 0 ? null : TryEncodeForAny(new Frame(kind, _hub.Name, "", wanted) { Excluded = excluded }, message);
+        foreach (var doubt in doubts)
         {
+            if (forAny is not null && !found.Contains(doubt.Node))
+            {
+                doubt.Outbox.Add(forAny, doubt);
+            }
+        }
+
+        List<Task> waits = [];
+        foreach (var node in found)
+        {
+            if (forAny is not null && doubts.Exists(doubt => doubt.Node == node.Key))
+            {
+                waits.Add(backplane.SendAsync(node.Key, forAny));
+                continue;
+            }
+
             if (node.First().Connections[0].Client is null)
             {
                 var frame = new Frame(kind, _hub.Name, "", [.. node.Select(static one => one.Name)]) { Excluded = excluded };
@@ -162,6 +188,22 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
         }
 
         await Task.WhenAll(waits).ConfigureAwait(false);
+    }
+
+    /// <summary>Encodes a message for recipients whose protocol is unknown.</summary>
+    private byte[]? TryEncodeForAny(Frame frame, SerializedHubMessage message)
+    {
+        try
+        {
+            var encoded = (frame with { Message = Serialize(message, _hub.Protocols.DefaultIfEmpty("json")) }).Encode();
+            return encoded.Length <= MaxMessageBytes ? encoded : null;
+        }
+#pragma warning disable CA1031 // a serializer can throw any exception, which must fail the call only if a recipient has that protocol
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return null;
+        }
     }
 
     private Task SendAsync(NodeInstance node, Frame frame) => frame.Encode() is { Length: <= MaxMessageBytes } encoded

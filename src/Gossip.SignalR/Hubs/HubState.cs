@@ -17,6 +17,9 @@ internal sealed class HubState
 
     public ConnectionDirectory Directory { get; }
 
+    /// <summary>The protocols that clients of this hub have used, on any node.</summary>
+    public IReadOnlyList<string> Protocols { get; private set; } = [];
+
     public Invocations Invocations { get; } = new();
 
     /// <inheritdoc cref="ConnectionDirectory.Find(FrameKind, string)"/>
@@ -85,6 +88,11 @@ internal sealed class HubState
 
     private void OnChanged(Connection connection)
     {
+        if (!Protocols.Contains(connection.Protocol, StringComparer.Ordinal))
+        {
+            Protocols = [.. Protocols, connection.Protocol];
+        }
+
         if (connection.IsClosed)
         {
             Invocations.FailAll(other => other == connection);

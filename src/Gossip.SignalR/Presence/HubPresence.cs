@@ -7,10 +7,11 @@ namespace Gossip.SignalR;
 internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub>
     where THub : Hub
 {
-    private readonly HubState _hub = backplane.Hub(typeof(THub).FullName!);
+    private readonly HubState _hub = backplane.Hub(typeof(THub));
 
     public IReadOnlyList<PresentConnection> List(string? user = null, string? group = null)
     {
+        _ = backplane.StartNode(); // the host's own start reports a failure
         lock (backplane.Gate)
         {
             return [.. Find(user, group).Select(connection => connection.Describe(backplane.Self))];
@@ -20,6 +21,8 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
     public async IAsyncEnumerable<PresenceChange> WatchAsync(
         string? user = null, string? group = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        await backplane.StartNode().WaitAsync(cancellationToken).ConfigureAwait(false);
+
         // Only what the reader has heard of, and what differs from that, is kept. So a slow reader takes no more memory than there are connections.
         HashSet<Connection> told = [], differing = [];
         var signal = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });

@@ -28,14 +28,14 @@ public sealed class GossipHubLifetimeManagerTests
             hub.SendAllExceptAsync("allBut", [], [ann.Id, bob.Id], Token),
             hub.SendConnectionAsync(bob.Id, "one", [], Token),
             hub.SendConnectionAsync("unknown", "nobody", [], Token),
-            hub.SendConnectionsAsync([ann.Id, stranger.Id], "two", [], Token),
+            hub.SendConnectionsAsync([ann.Id, stranger.Id, ann.Id, stranger.Id], "two", [], Token),
             hub.SendGroupAsync("red", "red", [], Token),
             hub.SendGroupAsync("Red", "nobody", [], Token),
             hub.SendGroupExceptAsync("red", "redBut", [], [bob.Id], Token),
             hub.SendGroupsAsync(["red", "blue"], "colours", [], Token),
             hub.SendUserAsync("ann", "ann", [], Token),
             hub.SendUserAsync("red", "nobody", [], Token),
-            hub.SendUsersAsync(["ann", "bob"], "users", [], Token),
+            hub.SendUsersAsync(["ann", "bob", "ann"], "users", [], Token),
             script.Manager<OtherHub>("a").SendAllAsync("nobody", [], Token)));
 
         Assert.Equal(

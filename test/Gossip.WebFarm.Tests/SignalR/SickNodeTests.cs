@@ -1,0 +1,97 @@
+using Xunit;
+
+namespace Gossip.WebFarm.Tests.SignalR;
+
+[Real]
+public sealed class SickNodeTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Stalled_node_is_waited_for_once_and_catches_up_in_order()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var (here, there) = (await script.ConnectAsync("a"), await script.ConnectAsync("b"));
+        var stall = new Stall(script.Cluster["b"]);
+        var first = script["a"].AddToGroupAsync(here.Id, "blue", Token);
+        await script.Cluster.AdvanceAsync(TimeSpan.FromMilliseconds(250), Token);
+        await script.Cluster.UntilAsync(() => first.IsCompleted, TimeSpan.FromSeconds(4), Token);
+
+        Task[] later =
+        [
+            script["a"].AddToGroupAsync(here.Id, "red", Token),
+            script["a"].SendGroupAsync("red", "before", [], Token),
+            script["a"].AddToGroupAsync(there.Id, "red", Token),
+            script["a"].SendGroupAsync("red", "in", [], Token),
+            script["a"].RemoveFromGroupAsync(there.Id, "red", Token),
+            script["a"].SendGroupAsync("red", "after", [], Token),
+        ];
+        Assert.True(Array.TrueForAll(later, static call => call.IsCompletedSuccessfully));
+        await script.Cluster.AdvanceAsync(TimeSpan.FromSeconds(12), Token);
+        stall.End();
+
+        Assert.Equal("before in after|in", await script.ReceivedAsync("a", here, there));
+        Assert.Single(script.Presence("b").List(group: "red"));
+    }
+
+    [Fact]
+    public async Task Node_that_has_not_heard_of_a_member_still_reaches_it()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        _ = new Stall(script.Cluster["b"]);
+        var client = await script.ConnectAsync("a", "ann", "red");
+        Assert.Empty(script.Presence("b").List());
+
+        await script.RunAsync(script["b"].SendGroupAsync("red", "red", [], Token));
+        await script.RunAsync(script["b"].SendGroupAsync("blue", "nobody", [], Token));
+        await script.RunAsync(script["b"].SendUserAsync("ann", "ann", [], Token));
+        Assert.Equal("red ann", await script.ReceivedAsync("b", client));
+    }
+
+    [Fact]
+    public async Task Doubt_about_a_healthy_node_sends_it_no_message()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var client = await script.ConnectAsync("b");
+        await script.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1), Token);
+        await script.RunAsync(script["a"].SendGroupAsync("red", "nobody", [], Token));
+
+        Assert.Equal("", await script.ReceivedAsync("a", client));
+        Assert.Equal(1, script.Sent("a"));
+    }
+
+    [Fact]
+    public async Task New_node_sends_before_it_knows_a_stalled_nodes_clients()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var (healthy, late) = (await script.ConnectAsync("a", null, "red"), await script.ConnectAsync("b", null, "red"));
+        await script.Cluster.AddAsync("c", cancellationToken: Token);
+        await script.Cluster.AdvanceAsync(TimeSpan.FromSeconds(2), Token);
+        var stall = new Stall(script.Cluster["b"]);
+        script.Attach("c");
+
+        var sending = script["c"].SendGroupAsync("red", "red", [], Token);
+        await script.Cluster.UntilAsync(() => sending.IsCompleted, TimeSpan.FromSeconds(4), Token);
+        Assert.Equal("red", await script.ReceivedAsync("c", healthy));
+        stall.End();
+        Assert.Equal("red", await script.ReceivedAsync("c", late));
+    }
+
+    [Fact]
+    public async Task Full_backlog_is_dropped_without_failing_a_send()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var client = await script.ConnectAsync("b");
+        var stall = new Stall(script.Cluster["b"]);
+        await script.ConnectAsync("a", "ann", "red");
+        var text = new string('x', 8 << 20);
+        for (var i = 0; i < 9; i++)
+        {
+            await script.RunAsync(script["a"].SendConnectionAsync(client.Id, "text", [text], Token));
+        }
+
+        stall.End();
+        await script.Cluster.UntilAsync(() => script.Presence("b").List(group: "red").Count == 1, cancellationToken: Token);
+        Assert.Equal("", await script.ReceivedAsync("a", client));
+    }
+}
