@@ -2,52 +2,53 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Logging;
 
 namespace Gossip.DataProtection;
 
 /// <summary>Adds to ASP.NET Core's key manager what several instances need: one of them creates a key, and all hear of each change. Thread-safe.</summary>
-internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, IDisposable
+internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, IDisposable
 {
-    private const string LockName = StoreRepository.Prefix + "create";
-
     /// <summary>Keys whose times differ by less are interchangeable. It is the clock skew that ASP.NET Core allows.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(5);
 
     /// <summary>Outlasts the lease of an instance that crashed while it created a key.</summary>
     private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>After a failed lookup, unknown keys are refused at once for this long, so that old cookies do not block all threads.</summary>
-    private static readonly TimeSpan LookupPause = TimeSpan.FromSeconds(10);
-
+    private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<Guid, bool> _createdHere = [];
     private readonly XmlKeyManager _keys;
     private readonly IGossipLocks _locks;
     private readonly StoreRepository _repository;
-    private readonly ILogger _logger;
+    private readonly UsableKeys _usable;
+    private readonly KeyLookups _lookups;
     private readonly TimeProvider _time;
     private volatile CancellationTokenSource _changed = new();
     private volatile IReadOnlyCollection<IKey> _known = [];
-    private volatile Failure? _failure;
+    private volatile KeyCopy? _parsed;
+    private volatile Lazy<IKey?>? _spare;
+    private volatile Exception? _failure;
 
-    public ClusterKeyManager(XmlKeyManager keys, IGossipLocks locks, StoreRepository repository, Meter meter, ILogger logger, TimeProvider time)
+    public ClusterKeyManager(XmlKeyManager keys, IGossipLocks locks, StoreRepository repository, Meter meter, UsableKeys usable, TimeProvider time)
     {
-        (_keys, _locks, _repository, _logger, _time) = (keys, locks, repository, logger, time);
+        (_keys, _locks, _repository, _usable, _time) = (keys, locks, repository, usable, time);
+        _lookups = new(repository.TryRefreshAsync);
         meter.CreateObservableUpDownCounter("gossip.data_protection.keys", () => (long)_known.Count, "{key}", "The keys that this instance has read.");
         meter.CreateObservableCounter("gossip.data_protection.created", () => (long)_createdHere.Count, "{key}", "The keys that this instance has created.");
     }
 
-    /// <summary>Whether the last attempt to read the keys failed.</summary>
-    public bool HasFailed => _failure is not null;
+    /// <summary>Whether the last attempt to read the keys failed, or ended late.</summary>
+    public bool IsOutdated => (_failure ?? _repository.Failure) is not null || !ReferenceEquals(_parsed, _repository.Copy);
 
     public bool CanDeleteKeys => _keys.CanDeleteKeys;
 
     /// <summary>Returns another instance's key if that has just been created for the same time.</summary>
     public IKey CreateNewKey(DateTimeOffset activationDate, DateTimeOffset expirationDate)
     {
-        using var held = _locks.AcquireAsync(LockName, LockTimeout).GetAwaiter().GetResult();
-        var key = GetAllKeys().FirstOrDefault(other => !other.IsRevoked && !_createdHere.ContainsKey(other.KeyId)
-            && IsNear(other.CreationDate, _time.GetUtcNow()) && IsNear(other.ActivationDate, activationDate) && IsNear(other.ExpirationDate, expirationDate));
+        using var held = _locks.AcquireAsync(_repository.LockName, LockTimeout).GetAwaiter().GetResult();
+        _repository.Refresh();
+        var key = Parse().FirstOrDefault(other => !_createdHere.ContainsKey(other.KeyId)
+            && IsNear(other.CreationDate, _time.GetUtcNow()) && IsNear(other.ActivationDate, activationDate) && IsNear(other.ExpirationDate, expirationDate)
+            && _usable.CanProtect(other));
         if (key is null)
         {
             key = _keys.CreateNewKey(activationDate, expirationDate);
@@ -61,36 +62,37 @@ internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthC
 
     public IReadOnlyCollection<IKey> GetAllKeys()
     {
-        try
+        _ = GetKnown();
+        if (_repository.Failure is null)
         {
-            (_known, _failure) = (_keys.GetAllKeys(), null);
-            return _known;
+            _repository.TryRefreshAsync().GetAwaiter().GetResult();
         }
-        catch (Exception e)
-        {
-            _failure = new(e, _time.GetTimestamp());
-            throw;
-        }
+
+        return Parse();
     }
+
+    /// <summary>Reads the store, also after a failure.</summary>
+    public void Renew()
+    {
+        _repository.Load();
+        _repository.TryRefreshAsync().GetAwaiter().GetResult();
+        _ = Changed(Parse()); // after a failure, ASP.NET Core keeps its ring for two minutes, so revocations must not depend on it
+    }
+
+    /// <summary>Finds the key to protect with while no key can be created. It may have expired. Null if the store answers.</summary>
+    public IKey? FindSpare() => GetKnown().Count > 0 && _repository.Failure is not null ? _spare?.Value : null;
 
     public bool IsRevoked(Guid id) => _known.Any(key => key.KeyId == id && key.IsRevoked);
 
     /// <summary>Finds a key that the key ring lacks, because another instance has only just created it.</summary>
     public IKey? FindNew(Guid id)
     {
-        try
+        if (_repository.Failure is null && !_known.Any(key => key.KeyId == id))
         {
-            return _known.FirstOrDefault(key => key.KeyId == id)
-                ?? ((_failure is null || _time.GetElapsedTime(_failure.At) > LookupPause) && HasKey(id)
-                    ? GetAllKeys().FirstOrDefault(key => key.KeyId == id)
-                    : null);
+            _lookups.RunAsync(id).GetAwaiter().GetResult();
         }
-        catch (GossipException e)
-        {
-            _failure = new(e, _time.GetTimestamp());
-            LogLookupFailed(_logger, id, e);
-            return null;
-        }
+
+        return GetKnown().FirstOrDefault(key => key.KeyId == id);
     }
 
     public CancellationToken GetCacheExpirationToken() => _changed.Token;
@@ -113,19 +115,32 @@ internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthC
     public void OnChanged() => Interlocked.Exchange(ref _changed, new()).Cancel();
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        _failure is not { Error: var error } ? HealthCheckResult.Healthy()
+        (_failure ?? _repository.Failure) is not { } error ? HealthCheckResult.Healthy()
         : new(_known.Count > 0 ? HealthStatus.Degraded : HealthStatus.Unhealthy, $"The keys of Data Protection could not be read. {error.Message}", error));
 
     public void Dispose() => Interlocked.Exchange(ref _changed, new()).Dispose(); // a late renewal still needs a token
 
-    [LoggerMessage(940, LogLevel.Warning, "The store could not say whether it has the key {Key} of Data Protection, so the data with that key is refused.")]
-    private static partial void LogLookupFailed(ILogger logger, Guid key, Exception error);
+    private IReadOnlyCollection<IKey> GetKnown() => ReferenceEquals(_parsed, _repository.Copy) ? _known : Changed(Parse());
 
-    private bool HasKey(Guid id)
+    private IReadOnlyCollection<IKey> Parse()
     {
-        var hasKey = _repository.HasKey(id);
-        _failure = _failure is { Error: GossipException } ? null : _failure;
-        return hasKey;
+        try
+        {
+            _repository.Load();
+            lock (_gate)
+            {
+                var (copy, keys) = (_repository.Copy, _keys.GetAllKeys());
+                _spare = new(() => keys.Where(key => key.ActivationDate < _time.GetUtcNow() + Tolerance)
+                    .OrderByDescending(static key => key.ActivationDate).FirstOrDefault(_usable.CanProtect));
+                (_known, _parsed, _failure) = (keys, copy, null);
+                return keys;
+            }
+        }
+        catch (Exception e)
+        {
+            _failure = e;
+            throw;
+        }
     }
 
     private T Changed<T>(T result)
@@ -133,6 +148,4 @@ internal sealed partial class ClusterKeyManager : IDeletableKeyManager, IHealthC
         OnChanged();
         return result;
     }
-
-    private sealed record Failure(Exception Error, long At);
 }

@@ -15,12 +15,26 @@ internal sealed class ClusterKeyRing(IKeyRingProvider rings, ClusterKeyManager k
     {
         try
         {
-            return _last = new Ring(rings.GetCurrentKeyRing(), keys);
+            // ASP.NET Core builds no first ring while a key is due and cannot be created.
+            return _last is null && keys.FindSpare() is { } spare ? new Ring(new SpareRing(spare), keys) : _last = new Ring(rings.GetCurrentKeyRing(), keys);
         }
         catch (GossipException) when (_last is { } last)
         {
             // ASP.NET Core keeps its ring after a failed renewal, but throws the failure at one caller. The health check shows it instead.
             return last;
+        }
+    }
+
+    private sealed class SpareRing(IKey key) : IKeyRing
+    {
+        public IAuthenticatedEncryptor? DefaultAuthenticatedEncryptor => key.CreateEncryptor();
+
+        public Guid DefaultKeyId => key.KeyId;
+
+        public IAuthenticatedEncryptor? GetAuthenticatedEncryptorByKeyId(Guid keyId, out bool isRevoked)
+        {
+            isRevoked = false;
+            return null;
         }
     }
 

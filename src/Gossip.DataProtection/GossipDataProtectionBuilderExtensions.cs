@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.AspNetCore.DataProtection;
 
@@ -14,7 +15,8 @@ public static class GossipDataProtectionBuilderExtensions
 {
     /// <summary>
     /// Keeps the keys that protect cookies and antiforgery tokens in the cluster's store, so that all instances read each other's. Also adds a gossip
-    /// node with a table, if there is none, and the health check <c>gossip-data-protection</c>.
+    /// node with a table, if there is none, and the health check <c>gossip-data-protection</c>. If another repository was configured before
+    /// this call, such as Redis or a folder, its keys are imported, and new keys are written to both.
     /// </summary>
     /// <param name="builder">The result of <c>AddDataProtection()</c>.</param>
     /// <param name="acceptLoss">
@@ -38,31 +40,50 @@ public static class GossipDataProtectionBuilderExtensions
             return builder;
         }
 
-        services.AddGossip().AddMetrics().AddLogging();
-        services.AddSingleton(static provider => new StoreRepository(provider.GetRequiredService<IGossipStore>()));
-        services.AddOptions<KeyManagementOptions>().Configure<StoreRepository>(static (options, repository) => options.XmlRepository = repository);
+        services.AddGossipApplication("keys", needsMember: false).AddMetrics().AddLogging();
+        AddRepository(services);
+        Decorate<IDefaultKeyResolver, UsableKeys>(services, static (own, provider) =>
+            new(own, provider.GetRequiredService<StoreRepository>(), provider.GetRequiredService<IOptions<KeyManagementOptions>>().Value, Logger(provider)));
         services.AddSingleton(static provider => new ClusterKeyManager(
             ActivatorUtilities.CreateInstance<XmlKeyManager>(provider),
             provider.GetRequiredService<IGossipLocks>(),
             provider.GetRequiredService<StoreRepository>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.DataProtection"),
-            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
+            provider.GetRequiredService<UsableKeys>(),
+            provider.GetRequiredService<GossipNode>().Time));
         services.Replace(ServiceDescriptor.Singleton<IKeyManager>(static provider => provider.GetRequiredService<ClusterKeyManager>()));
         services.AddHostedService<KeyWatcher>();
         services.AddHealthChecks().AddCheck<ClusterKeyManager>("gossip-data-protection", tags: ["ready"]);
-        DecorateKeyRing(services);
+        Decorate<IKeyRingProvider, ClusterKeyRing>(services, static (own, provider) => new(own, provider.GetRequiredService<ClusterKeyManager>()));
         return builder;
     }
 
-    /// <summary>ASP.NET Core's own class is internal, so only its registration names it.</summary>
-    private static void DecorateKeyRing(IServiceCollection services)
+    private static void AddRepository(IServiceCollection services)
     {
-        var own = services.Last(static service => service.ServiceType == typeof(IKeyRingProvider) && !service.IsKeyedService);
+        services.AddSingleton(static provider => new StoredKeys(
+            provider.GetRequiredService<IGossipStore>(), provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName, Logger(provider)));
+        services.AddSingleton(static provider =>
+            new StoreRepository(provider.GetRequiredService<StoredKeys>(), provider.GetRequiredService<GossipNode>(), Logger(provider)));
+        services.AddOptions<KeyManagementOptions>().Configure<StoreRepository, IServiceProvider>(static (options, repository, provider) =>
+        {
+            repository.Former ??= options.XmlRepository is { } former ? new FormerRepository(former, Logger(provider)) : null;
+            options.XmlRepository = repository;
+        });
+    }
+
+    private static ILogger Logger(IServiceProvider provider) => provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.DataProtection");
+
+    /// <summary>ASP.NET Core's own classes are internal, so only their registrations name them.</summary>
+    private static void Decorate<TService, TDecorator>(IServiceCollection services, Func<TService, IServiceProvider, TDecorator> decorate)
+        where TService : class
+        where TDecorator : class, TService
+    {
+        var own = services.Last(static service => service.ServiceType == typeof(TService) && !service.IsKeyedService);
         services.Remove(own);
-        services.AddSingleton<IKeyRingProvider>(provider => new ClusterKeyRing(
-            (IKeyRingProvider)(own.ImplementationInstance ?? own.ImplementationFactory?.Invoke(provider)
+        services.AddSingleton(provider => decorate(
+            (TService)(own.ImplementationInstance ?? own.ImplementationFactory?.Invoke(provider)
                 ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)),
-            provider.GetRequiredService<ClusterKeyManager>()));
+            provider));
+        services.AddSingleton<TService>(static provider => provider.GetRequiredService<TDecorator>());
     }
 }

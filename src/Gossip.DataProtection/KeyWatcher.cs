@@ -4,16 +4,23 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.DataProtection;
 
 /// <summary>Renews the key ring when any instance creates, revokes or deletes a key, and after a failure. ASP.NET Core alone does it once a day.</summary>
-internal sealed class KeyWatcher(IGossipStore store, ClusterKeyManager keys, IKeyRingProvider rings, GossipNode? node = null) : BackgroundService
+internal sealed class KeyWatcher(StoredKeys stored, StoreRepository repository, ClusterKeyManager keys, IKeyRingProvider rings, GossipNode node)
+    : BackgroundService
 {
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ImportPeriod = TimeSpan.FromMinutes(1);
+
+    private int _isRetrying;
+
+    public void Import() => RenewIf(repository.Former is { } former && former.Read() is null);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var retries = (node?.Time ?? TimeProvider.System).CreateTimer(_ => RenewIf(keys.HasFailed), null, RetryPeriod, RetryPeriod);
+        using var retries = node.Time.CreateTimer(_ => Retry(), null, RetryPeriod, RetryPeriod);
+        using var imports = node.Time.CreateTimer(_ => Import(), null, ImportPeriod, ImportPeriod);
         try
         {
-            await foreach (var _ in store.WatchAsync(StoreRepository.Prefix, stoppingToken).ConfigureAwait(false))
+            await foreach (var _ in stored.WatchAsync(stoppingToken).ConfigureAwait(false))
             {
                 RenewIf(true);
             }
@@ -28,14 +35,23 @@ internal sealed class KeyWatcher(IGossipStore store, ClusterKeyManager keys, IKe
         }
     }
 
+    /// <summary>An attempt can outlast the period, and holds a thread.</summary>
+    private void Retry()
+    {
+        if (Interlocked.Exchange(ref _isRetrying, 1) == 0)
+        {
+            RenewIf(keys.IsOutdated);
+            Volatile.Write(ref _isRetrying, 0);
+        }
+    }
+
     private void RenewIf(bool isDue)
     {
         try
         {
             if (isDue)
             {
-                keys.GetAllKeys(); // after a failure, ASP.NET Core keeps its ring for two minutes, so revocations must not depend on it
-                keys.OnChanged();
+                keys.Renew();
                 rings.GetCurrentKeyRing();
             }
         }

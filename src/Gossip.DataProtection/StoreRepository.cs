@@ -1,49 +1,171 @@
-using System.Security.Cryptography;
+using System.Runtime.ExceptionServices;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.DataProtection;
 
-/// <summary>Keeps each key and each revocation as an entry of the store. ASP.NET Core's interface is synchronous, so the calls block.</summary>
-internal sealed class StoreRepository(IGossipStore store) : IDeletableXmlRepository
+/// <summary>Writes to the store, and reads from a copy that outlasts the voters. ASP.NET Core's interface is synchronous, so calls block.</summary>
+internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
 {
-    public const string Prefix = "data-protection/";
+    /// <summary>The longest wait for the voters by a caller that can do without them.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private const int RandomNameLength = 32;
+    private readonly Lock _gate = new();
+    private readonly StoredKeys _stored;
+    private readonly KeyExchange _exchange;
+    private readonly IDisposable _offer;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private KeyCopy _copy = KeyCopy.Empty;
+    private Exception? _failure;
+    private Task? _load;
 
-    /// <summary>ASP.NET Core gives the element of a key this name.</summary>
-    public bool HasKey(Guid id) => store.GetAsync($"{Prefix}key-{id:D}").GetAwaiter().GetResult() is not null;
+    public StoreRepository(StoredKeys stored, GossipNode node, ILogger logger)
+    {
+        (_stored, _exchange, _time, _logger) = (stored, new KeyExchange(node, stored.Prefix), node.Time, logger);
+        _offer = _exchange.Offer(() => Copy);
+    }
 
-    public IReadOnlyCollection<XElement> GetAllElements() => [.. List().Select(static stored => stored.Element)];
+    public FormerRepository? Former { get; set; }
 
-    /// <summary>Never overwrites: two revocations can have the same name.</summary>
+    public string LockName => _stored.Prefix + "create";
+
+    /// <summary>The same object until the ring changes.</summary>
+    public KeyCopy Copy => Volatile.Read(ref _copy);
+
+    /// <summary>The reason why the latest read of the store failed or is late.</summary>
+    public Exception? Failure => Volatile.Read(ref _failure);
+
+    public IReadOnlyCollection<XElement> GetAllElements()
+    {
+        Load();
+        return [.. Copy.Entries.Values.Select(static text => XElement.Parse(text))];
+    }
+
     public void StoreElement(XElement element, string friendlyName)
     {
         ArgumentNullException.ThrowIfNull(element);
-        var (name, text) = (Prefix + friendlyName, element.ToString(SaveOptions.DisableFormatting));
-        while (store.SetAsync(name, text, new SetOptions { IfAbsent = true }).GetAwaiter().GetResult() is null)
-        {
-            name = $"{Prefix}{friendlyName}-{RandomNumberGenerator.GetHexString(RandomNameLength)}";
-        }
+        Load();
+        _stored.AddAsync(friendlyName, element.ToString(SaveOptions.DisableFormatting)).GetAwaiter().GetResult();
+        Former?.Write(element, friendlyName);
+        Refresh();
     }
 
     public bool DeleteElements(Action<IReadOnlyCollection<IDeletableElement>> chooseElements)
     {
         ArgumentNullException.ThrowIfNull(chooseElements);
-        var elements = List();
+        Refresh();
+        var elements = Copy.Entries.Select(static entry => new Deletable(entry.Key, XElement.Parse(entry.Value))).ToList();
         chooseElements(elements);
-        foreach (var chosen in elements.Where(static stored => stored.DeletionOrder is not null).OrderBy(static stored => stored.DeletionOrder))
+        foreach (var chosen in elements.Where(static each => each.DeletionOrder is not null).OrderBy(static each => each.DeletionOrder))
         {
-            store.DeleteAsync(chosen.Name).GetAwaiter().GetResult();
+            _stored.DeleteAsync(chosen.Name).GetAwaiter().GetResult();
         }
 
+        Refresh();
         return true;
     }
 
-    private List<Stored> List() =>
-        [.. store.ListAsync(Prefix).GetAwaiter().GetResult().Select(static entry => new Stored(entry.Key, XElement.Parse(entry.ReadText())))];
+    /// <summary>Waits for the first copy. All callers share one attempt.</summary>
+    public void Load()
+    {
+        Task load;
+        lock (_gate)
+        {
+            load = _load = _load is null or { IsFaulted: true } or { IsCanceled: true } ? Task.Run(LoadAsync) : _load;
+        }
 
-    private sealed record Stored(string Name, XElement Element) : IDeletableElement
+        load.GetAwaiter().GetResult();
+    }
+
+    /// <summary>Reads the store, or throws.</summary>
+    public void Refresh()
+    {
+        Load();
+        if (ReadAsync().GetAwaiter().GetResult() is { } error)
+        {
+            ExceptionDispatchInfo.Throw(error);
+        }
+    }
+
+    /// <summary>Reads the store, or sets <see cref="Failure"/>. A late read goes on in the background.</summary>
+    public async Task TryRefreshAsync()
+    {
+        if (!await EndsSoonAsync(ReadAsync()).ConfigureAwait(false))
+        {
+            FailAsLate();
+        }
+    }
+
+    public void Dispose() => _offer.Dispose();
+
+    private async Task LoadAsync()
+    {
+        var formerError = Former?.Read();
+        var read = ReadAsync();
+        bool hasEnded;
+        do
+        {
+            hasEnded = await EndsSoonAsync(read).ConfigureAwait(false);
+            if (Copy is { Entries.IsEmpty: true } empty)
+            {
+                var other = await _exchange.FetchAsync().ConfigureAwait(false)
+                    ?? (Former is { Entries.IsEmpty: false } former ? new KeyCopy(Mark: null, former.Entries) : empty);
+                Interlocked.CompareExchange(ref _copy, other, empty);
+            }
+        }
+        while (!hasEnded && Copy.Entries.IsEmpty);
+
+        if (!read.IsCompleted)
+        {
+            FailAsLate();
+        }
+        else if (Copy.Entries.IsEmpty && (await read.ConfigureAwait(false) ?? formerError) is { } error)
+        {
+            ExceptionDispatchInfo.Throw(error); // an empty ring would get a new key, and sign all users out
+        }
+    }
+
+    private async Task<Exception?> ReadAsync()
+    {
+        try
+        {
+            KeyCopy held, read;
+            do
+            {
+                held = Copy;
+                read = await _stored.SynchronizeAsync(held, Former).ConfigureAwait(false);
+            }
+            while (!ReferenceEquals(Interlocked.CompareExchange(ref _copy, read.IsSameAs(held) ? held : read, held), held));
+
+            Volatile.Write(ref _failure, null);
+            return null;
+        }
+        catch (Exception e)
+        {
+            Fail(e);
+            return e;
+        }
+    }
+
+    private async Task<bool> EndsSoonAsync(Task read)
+    {
+        await read.WaitAsync(Patience, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return read.IsCompleted;
+    }
+
+    private void FailAsLate() => Fail(Failure ?? new TimeoutException("The voters of the store have not answered yet."));
+
+    private void Fail(Exception error)
+    {
+        if (Interlocked.Exchange(ref _failure, error) is null && error is not (GossipStoppedException or GossipStateException))
+        {
+            KeyLog.ReadFailed(_logger, error);
+        }
+    }
+
+    private sealed record Deletable(string Name, XElement Element) : IDeletableElement
     {
         public int? DeletionOrder { get; set; }
     }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Xunit;
 
@@ -65,7 +66,7 @@ public sealed class DataProtectionTests
     {
         await using var cluster = new LocalCluster { StopsAtOnce = true };
         var (first, second) = (await StartAsync(cluster, "1"), await StartAsync(cluster, "2"));
-        var watcher = second.Services.GetServices<Microsoft.Extensions.Hosting.IHostedService>().OfType<DataProtection.KeyWatcher>().Single();
+        var watcher = second.Services.GetServices<IHostedService>().OfType<KeyWatcher>().Single();
         var old = Protector(second).Protect("old");
         first.Get<IKeyManager>().RevokeAllKeys(DateTimeOffset.UtcNow, "stolen");
         await Awaiting.UntilAsync(() => Record.Exception(() => Protector(second).Unprotect(old)) is CryptographicException);
@@ -84,9 +85,7 @@ public sealed class DataProtectionTests
     public async Task Encrypted_keys_outlast_a_restart_and_can_be_deleted()
     {
         await using var cluster = new LocalCluster { StopsAtOnce = true };
-        using var rsa = RSA.Create(2048);
-        using var certificate = new CertificateRequest("CN=keys", rsa, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
-            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var certificate = Certificate();
         var before = await StartAsync(cluster, "1", certificate: certificate);
         var cookie = Protector(before).Protect("ann");
         Assert.DoesNotContain("masterKey", (await before.Node().Store.ListAsync("data-protection/", Token)).Single().ReadText(), StringComparison.Ordinal);
@@ -112,12 +111,129 @@ public sealed class DataProtectionTests
         Assert.Equal("ann", Protector(app).Unprotect(Protector(app).Protect("ann")));
     }
 
+    [Theory]
+    [InlineData(90)]
+    [InlineData(1)] // the next key is due, and cannot be created
+    public async Task New_instance_without_a_majority_gets_the_keys_of_a_running_one(int daysLeft)
+    {
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        var voter = await cluster.AddWebAsync(
+            static builder => Shop(builder.Services).DisableAutomaticKeyGeneration().PersistKeysToGossip(acceptLoss: true));
+        voter.Get<IKeyManager>().CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(daysLeft));
+        var survivor = await cluster.AddWebAsync(static builder => Shop(builder.Services).DisableAutomaticKeyGeneration().PersistKeysToGossip()
+            .Services.Configure<GossipOptions>(static options => options.Table = new TableOptions { Votes = false }));
+        var cookie = Protector(survivor).Protect("ann");
+        await voter.StopAsync(Token);
+
+        var next = await StartAsync(cluster, "next", static options => options.Table!.Votes = false);
+        Assert.Equal("ann", Protector(next).Unprotect(cookie));
+        Assert.Equal("bob", Protector(survivor).Unprotect(Protector(next).Protect("bob")));
+        Assert.Equal(HealthStatus.Degraded, await next.HealthAsync("gossip-data-protection"));
+        Assert.NotEqual(HealthStatus.Unhealthy, await next.HealthAsync("gossip"));
+    }
+
+    [Fact]
+    public async Task Emptied_store_gets_its_keys_back_but_not_the_deleted_ones()
+    {
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        var app = await StartAsync(cluster, "1");
+        var (store, keys, used) = (app.Get<IGossipStore>(), app.Get<IKeyManager>(), KeyOf(app));
+        var spare = keys.CreateNewKey(DateTimeOffset.UtcNow.AddDays(20), DateTimeOffset.UtcNow.AddDays(30));
+        Assert.True(await store.DeleteAsync($"data-protection/key-{spare.KeyId}", Token));
+        await Awaiting.UntilAsync(() => keys.GetAllKeys().Count == 1);
+
+        var all = (await store.ListAsync("", Token)).ToList();
+        await store.CommitAsync(changes => all.ForEach(entry => changes.Delete(entry.Key)), Token);
+        await Awaiting.UntilAsync(async () => await store.GetAsync($"data-protection/key-{used}", Token) is not null);
+        Assert.Single(await store.ListAsync("data-protection/", Token));
+    }
+
+    [Fact]
+    public async Task Keys_work_before_the_host_starts_and_in_an_earlier_service()
+    {
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        var cookie = "";
+        var app = await cluster.AddWebAsync(
+            static builder => Shop(builder.Services.AddHostedService<CreatesKeys>()).PersistKeysToGossip(acceptLoss: true),
+            built => cookie = Protector(built).Protect("ann"));
+        await app.StopAsync(Token);
+        Assert.Equal("ann", Protector(app).Unprotect(cookie));
+        Assert.Equal(3, app.Get<IKeyManager>().GetAllKeys().Count);
+    }
+
+    [Fact]
+    public async Task Named_applications_have_their_own_keys()
+    {
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        var shop = await StartAsync(cluster, "1", static options => options.ApplicationName = "shop");
+        var blog = await StartAsync(cluster, "2", static options => options.ApplicationName = "blog");
+        var cookie = Protector(shop).Protect("ann");
+        Assert.Throws<CryptographicException>(() => Protector(blog).Unprotect(cookie));
+        blog.Get<IKeyManager>().RevokeAllKeys(DateTimeOffset.UtcNow);
+        Assert.False(Assert.Single(shop.Get<IKeyManager>().GetAllKeys()).IsRevoked);
+    }
+
+    [Fact]
+    public async Task Giving_a_name_signs_no_user_out()
+    {
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        var unnamed = await StartAsync(cluster, "1");
+        var named = await StartAsync(cluster, "2", static options => options.ApplicationName = "shop");
+        Assert.Equal("ann", Protector(named).Unprotect(Protector(unnamed).Protect("ann")));
+        Assert.Equal("bob", Protector(unnamed).Unprotect(Protector(named).Protect("bob")));
+    }
+
+    [Fact]
+    public async Task Unnamed_applications_share_a_key_only_if_they_encrypt_alike()
+    {
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        using X509Certificate2 one = Certificate(), other = Certificate();
+        var (plain, shop) = (await StartAsync(cluster, "1"), await StartAsync(cluster, "2", certificate: one));
+        var (staff, secondShop) = (await StartAsync(cluster, "3", certificate: other), await StartAsync(cluster, "4", certificate: one));
+        Assert.Distinct(new[] { KeyOf(plain), KeyOf(shop), KeyOf(staff) });
+        Assert.Equal(KeyOf(shop), KeyOf(secondShop));
+        Assert.Equal("ann", Protector(shop).Unprotect(Protector(plain).Protect("ann")));
+        Assert.Equal(3, (await plain.Node().Store.ListAsync("data-protection/", Token)).Count);
+    }
+
+    [Fact]
+    public async Task Move_from_a_folder_signs_no_user_out_at_any_step()
+    {
+        await using var cluster = new LocalCluster { StopsAtOnce = true };
+        var folder = new DirectoryInfo(cluster.DirectoryOf("keys"));
+        await using var old = Shop(new ServiceCollection()).PersistKeysToFileSystem(folder).Services.BuildServiceProvider();
+        var (oldKeys, cookie) = (old.GetRequiredService<IKeyManager>(), old.GetDataProtector("cookies").Protect("ann"));
+        var both = await cluster.AddWebAsync(builder => Shop(builder.Services).PersistKeysToFileSystem(folder).PersistKeysToGossip(acceptLoss: true));
+        Assert.Equal("ann", Protector(both).Unprotect(cookie));
+        Assert.Equal("bob", old.GetDataProtector("cookies").Unprotect(Protector(both).Protect("bob")));
+
+        var next = both.Get<IKeyManager>().CreateNewKey(DateTimeOffset.UtcNow.AddDays(20), DateTimeOffset.UtcNow.AddDays(30));
+        Assert.Contains(oldKeys.GetAllKeys(), key => key.KeyId == next.KeyId);
+        oldKeys.RevokeKey(next.KeyId);
+        both.Services.GetServices<IHostedService>().OfType<KeyWatcher>().Single().Import();
+
+        var moved = await StartAsync(cluster, "moved", static options => options.Table!.Votes = false);
+        Assert.Equal("ann", Protector(moved).Unprotect(cookie));
+        await Awaiting.UntilAsync(() => moved.Get<IKeyManager>().GetAllKeys().Any(key => key.KeyId == next.KeyId && key.IsRevoked));
+    }
+
+    private static IDataProtectionBuilder Shop(IServiceCollection services) => services.AddDataProtection().SetApplicationName("shop");
+
+    private static Guid KeyOf(WebApplication app) => new(Protector(app).Protect([7]).AsSpan(4, 16));
+
+    private static X509Certificate2 Certificate()
+    {
+        using var rsa = RSA.Create(2048);
+        return new CertificateRequest("CN=keys", rsa, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+    }
+
     private static IDataProtector Protector(WebApplication app) => app.Services.GetDataProtector("cookies");
 
     private static Task<WebApplication> StartAsync(LocalCluster cluster, string name, Action<GossipOptions>? configure = null, X509Certificate2? certificate = null) =>
         cluster.AddWebAsync(builder =>
         {
-            var keys = builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToGossip();
+            var keys = Shop(builder.Services).PersistKeysToGossip();
             _ = certificate is null ? keys : keys.ProtectKeysWithCertificate(certificate);
             builder.Services.Configure<GossipOptions>(options =>
             {
@@ -125,4 +241,12 @@ public sealed class DataProtectionTests
                 configure?.Invoke(options);
             });
         });
+
+    private sealed class CreatesKeys(IKeyManager keys) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) =>
+            Task.FromResult(keys.CreateNewKey(DateTimeOffset.UtcNow.AddDays(20), DateTimeOffset.UtcNow.AddDays(30)));
+
+        public Task StopAsync(CancellationToken cancellationToken) => StartAsync(cancellationToken);
+    }
 }

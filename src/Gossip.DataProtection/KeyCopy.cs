@@ -1,0 +1,24 @@
+using System.Collections.Immutable;
+using System.Xml.Linq;
+
+namespace Gossip.DataProtection;
+
+/// <summary>The keys and revocations of one key ring, as an instance last read them.</summary>
+/// <param name="Mark">The name of an entry that the store had then. A store without it has lost its data, so a key that it lacks was not deleted.</param>
+/// <param name="Entries">The XML of each element, by its name within the ring.</param>
+internal sealed record KeyCopy(string? Mark, ImmutableDictionary<string, string> Entries)
+{
+    public static KeyCopy Empty { get; } = new(Mark: null, ImmutableDictionary<string, string>.Empty);
+
+    /// <summary>Skips unknown elements and attributes, so that the format can grow.</summary>
+    public static KeyCopy FromXml(XElement ring) => new(
+        (string?)ring.Attribute("mark"),
+        ring.Elements("entry").ToImmutableDictionary(static each => (string?)each.Attribute("name") ?? "", static each => each.Value, StringComparer.Ordinal));
+
+    public XElement ToXml() => new(
+        "ring",
+        Mark is null ? null : new XAttribute("mark", Mark),
+        Entries.Select(static entry => new XElement("entry", new XAttribute("name", entry.Key), entry.Value)));
+
+    public bool IsSameAs(KeyCopy other) => Mark == other.Mark && Entries.Count == other.Entries.Count && Entries.All(other.Entries.Contains);
+}
