@@ -19,8 +19,8 @@ public static class GossipEndpointRouteBuilderExtensions
     /// <remarks>
     /// <para>Requests must carry the token from <see cref="WebOptions.Token"/>. The application's authentication and request timeouts do not apply.</para>
     /// <para>
-    /// The node leaves the cluster as soon as the application begins to stop, because a web server cannot stop until its WebSockets have closed. An Orleans
-    /// silo is the exception: at that point, its node only closes the connections that this endpoint accepted, and it leaves the cluster later.
+    /// The node leaves the cluster as soon as the application begins to stop, because a web server cannot stop until its WebSockets have closed. A node with
+    /// a port of its own and a silo, a cache, hubs or a key ring only closes the connections that this endpoint accepted, and leaves the cluster later.
     /// </para>
     /// <para>
     /// Different rules apply to a silo with <see cref="GossipOptions.WebOnly"/>, which can start and stop only while the web server is listening. The host

@@ -45,7 +45,11 @@ internal sealed class GossipWebListener(GossipNode node, IOptions<GossipWebListe
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => _application?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        await node.StopAsync(cancellationToken).ConfigureAwait(false); // the host stops the node in this phase too, possibly at the same time
+        await (_application?.StopAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
 
     public ValueTask DisposeAsync() => _application?.DisposeAsync() ?? ValueTask.CompletedTask;
 

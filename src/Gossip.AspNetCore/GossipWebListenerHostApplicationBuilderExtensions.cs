@@ -2,7 +2,6 @@ using Gossip;
 using Gossip.AspNetCore;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.Hosting;
 
@@ -32,7 +31,11 @@ public static class GossipWebListenerHostApplicationBuilderExtensions
             .Bind(builder.Configuration.GetSection(GossipWebListenerOptions.SectionName))
             .Bind(builder.Configuration.GetSection(OrleansSectionName))
             .Configure(configure ?? (static _ => { }));
-        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, GossipWebListener>());
+        if (!builder.Services.Any(static service => service.ImplementationType == typeof(GossipWebListener)))
+        {
+            builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService, GossipWebListener>()); // starts first and stops last
+        }
+
         return builder;
     }
 }

@@ -16,7 +16,7 @@ internal sealed class ExternalLifecycle(
         stopAsync?.Invoke(services, cancellationToken) ?? Task.CompletedTask;
 }
 
-/// <summary>Starts the node once, for the host or for an earlier use of locks or the store, such as a migration before <c>Run</c>.</summary>
+/// <summary>Starts the node once, for the host or for an earlier use, such as a migration before <c>Run</c>.</summary>
 internal sealed class HostedStart(GossipNode node)
 {
     private readonly Lock _gate = new();
@@ -70,7 +70,8 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     public Task StoppingAsync(CancellationToken cancellationToken) =>
         !StopsFirst ? Task.CompletedTask : _externalLifecycle?.StopAsync(_services, cancellationToken) ?? _node!.StopAsync(cancellationToken);
 
-    public Task StopAsync(CancellationToken cancellationToken) => _node?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Stops the node last, because any hosted service may use it while it stops.</summary>
+    public Task StoppedAsync(CancellationToken cancellationToken) => _node?.StopAsync(cancellationToken) ?? Task.CompletedTask;
 }

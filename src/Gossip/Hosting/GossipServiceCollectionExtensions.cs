@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.Metrics;
+using System.Reflection;
 using Gossip;
 using Gossip.Hosting;
 using Gossip.Node;
@@ -158,27 +159,7 @@ public static class GossipServiceCollectionExtensions
             new ConfigureGossipOptions(provider.GetService<IConfiguration>(), provider.GetService<ILoggerFactory>)));
         services.AddOptions<GossipOptions>().ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<GossipOptions>, GossipOptionsValidator>());
-        services.AddSingleton(static provider =>
-        {
-            var node = new GossipNode(
-                provider.GetRequiredService<IOptions<GossipOptions>>().Value,
-                provider.GetService<ILoggerFactory>(),
-                TimeProvider.System, // not the registered TimeProvider, which the application's tests may have frozen
-                provider.GetService<IMeterFactory>())
-            {
-                // A caller's token cancels only its wait, because the host needs the node afterwards.
-                StartOnDemand = cancellationToken => provider.GetService<ExternalLifecycle>()?.StartAsync(provider, cancellationToken)
-                    ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
-                StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
-            };
-            node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
-            foreach (var handler in provider.GetServices<ScopedHandler>())
-            {
-                handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());
-            }
-
-            return node;
-        });
+        services.AddSingleton(provider => CreateNode(services, provider));
         services.AddSingleton(provider => new HostedStart(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Messages);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Topics);
@@ -196,5 +177,32 @@ public static class GossipServiceCollectionExtensions
         services.AddHealthChecks()
             .AddCheck<GossipHealthCheck>(HealthCheckName, tags: [ReadinessTag])
             .AddCheck<GossipLivenessCheck>(LivenessCheckName, tags: [LivenessTag]);
+    }
+
+    private static GossipNode CreateNode(IServiceCollection services, IServiceProvider provider)
+    {
+        var node = new GossipNode(
+            provider.GetRequiredService<IOptions<GossipOptions>>().Value,
+            provider.GetService<ILoggerFactory>(),
+            TimeProvider.System, // not the registered TimeProvider, which the application's tests may have frozen
+            provider.GetService<IMeterFactory>())
+        {
+            // A caller's token cancels only its wait, because the host needs the node afterwards.
+            StartOnDemand = cancellationToken => provider.GetService<ExternalLifecycle>()?.StartAsync(provider, cancellationToken)
+                ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
+            StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
+        };
+        if (node.Options.Network is null && TemporaryHost.IsTemporary(services, Assembly.GetEntryAssembly()?.GetName()))
+        {
+            TemporaryHost.Isolate(node.Options, provider.GetService<IHostEnvironment>(), node.Logger);
+        }
+
+        node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
+        foreach (var handler in provider.GetServices<ScopedHandler>())
+        {
+            handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());
+        }
+
+        return node;
     }
 }

@@ -14,7 +14,7 @@ public sealed partial class GossipNode
     /// <summary>Gets the small key-value store that all nodes share. It requires <see cref="GossipOptions.Table"/>.</summary>
     public GossipStore Store { get; }
 
-    /// <summary>Starts the node on behalf of its host, if locks or the store are used before the host has done so. Null for a node without a host.</summary>
+    /// <summary>Starts the node on behalf of its host, if it is used before the host has done so. Null for a node without a host.</summary>
     internal Func<CancellationToken, Task>? StartOnDemand { get; init; }
 
     /// <summary>The locks and the store, or null if the node has no table or has not started.</summary>

@@ -233,6 +233,13 @@ public sealed partial class GossipNode
         }
     }
 
+    /// <summary>Starts the node of a host that has not done so yet, or waits for the start that has begun. It has no effect on any other node.</summary>
+    /// <param name="cancellationToken">Cancels the wait, but not the start.</param>
+    /// <returns>A task that completes when the start has ended.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)] // for libraries that an application may call before it runs its host
+    public Task EnsureStartedAsync(CancellationToken cancellationToken = default) =>
+        State is GossipNodeState.Created or GossipNodeState.Starting && StartOnDemand is { } start ? start(cancellationToken) : Task.CompletedTask;
+
     // Not marked [Obsolete]: most programs written for version 0.1 call it, and the warning would break builds that treat warnings as errors.
     /// <summary>Starts the node; see <see cref="StartAsync(CancellationToken)"/>.</summary>
     /// <param name="cancellationToken">Cancels the start.</param>

@@ -13,7 +13,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 /// <remarks>The methods with a cancellation token are virtual for the same reason as those of <see cref="GossipMembershipTable"/>.</remarks>
 internal partial class GossipGatewayListProvider(
-    GossipNode node, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
+    GossipNode node, NodeStop stop, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
     : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver
 {
     private readonly NodeStart _start = new(node, () => node.StartAsync());
@@ -71,7 +71,7 @@ internal partial class GossipGatewayListProvider(
 
     public Task OnStart(CancellationToken cancellationToken = default) => Task.CompletedTask;
 
-    public Task OnStop(CancellationToken cancellationToken = default) => node.StopAsync(cancellationToken);
+    public Task OnStop(CancellationToken cancellationToken = default) => stop.RequestAsync(node, cancellationToken);
 
     private static bool IsGateway(MembershipEntry entry) => entry is { Status: SiloStatus.Active, ProxyPort: not 0 };
 

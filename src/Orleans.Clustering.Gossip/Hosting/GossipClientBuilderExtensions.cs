@@ -15,6 +15,7 @@ public static class GossipClientBuilderExtensions
     /// <see cref="GossipOptions.Client"/>): it only makes outbound connections, so silos need not be able to reach it. Its gossip node starts when
     /// Orleans first looks for gateways. <see cref="GossipNode"/>, <see cref="GossipMessaging"/> and <see cref="GossipSilos"/> can be injected.
     /// </summary>
+    /// <remarks>With the cluster's cache or SignalR backplane, the node is a member that never votes. Other members must then be able to reach it.</remarks>
     /// <param name="builder">The client builder.</param>
     /// <returns>The client builder.</returns>
     public static IClientBuilder UseGossipClustering(this IClientBuilder builder)
@@ -34,12 +35,7 @@ public static class GossipClientBuilderExtensions
         services.AddSingleton<GossipGatewayListProvider>();
         services.AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
-        services.PostConfigure<GossipClusteringOptions>(static options =>
-        {
-            options.Client = true;
-            (options.ClientSeedsMustResolve, options.SeedsMustResolve) = (options.SeedsMustResolve, false);
-            options.Table ??= new TableOptions();
-        });
+        services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>>(ChooseRole);
         services.AddSingleton<IConfigurationValidator, ClusteringOptionsValidator>();
         return builder;
     }
@@ -62,6 +58,19 @@ public static class GossipClientBuilderExtensions
         ArgumentNullException.ThrowIfNull(configure);
         configure(builder.UseGossipClustering().Services.AddOptions<GossipClusteringOptions>());
         return builder;
+    }
+
+    private static void ChooseRole(GossipClusteringOptions options, IEnumerable<GossipApplicationPart> parts)
+    {
+        (options.ClientSeedsMustResolve, options.SeedsMustResolve) = (options.SeedsMustResolve, false);
+        var table = options.Table ??= new TableOptions();
+        options.Client |= !parts.Any(static part => part.NeedsMember);
+        if (!options.Client)
+        {
+            // Clients often share the configuration of the silos, and must take neither their seats nor their directories.
+            (table.Votes, table.DataDirectory, table.Founding, table.Expect, table.ExpectOf) = (false, null, TableFounding.Never, 0, 0);
+            options.Metadata[IMessageHost.PausedKey] = "starting"; // until HandlerLifecycle deletes it
+        }
     }
 
     /// <summary>

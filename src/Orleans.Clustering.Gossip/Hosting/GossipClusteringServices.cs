@@ -2,6 +2,7 @@ using Gossip;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Serialization.Configuration;
@@ -19,7 +20,8 @@ internal static class GossipClusteringServices
             return;
         }
 
-        services.AddGossipNode();
+        services.AddGossipNode().AddSingleton<NodeStop>();
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, NodeStop>(static provider => provider.GetRequiredService<NodeStop>())); // stops last
         services.Insert(0, ServiceDescriptor.Singleton<IGeneralizedCodec, GossipExceptionCodec>()); // Orleans uses the first codec that accepts a type
         services.AddSingleton(static provider => new GossipSilos(provider.GetRequiredService<GossipNode>()));
         ProviderSection.Clustering.Use<GossipClusteringOptions>(services, configuration, Options.DefaultName, GossipProviderBuilder.Bind);

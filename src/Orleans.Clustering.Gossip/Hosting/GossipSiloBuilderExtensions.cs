@@ -31,7 +31,11 @@ public static class GossipSiloBuilderExtensions
 
         services.AddGossipNode(
             static (provider, cancellationToken) => provider.GetRequiredService<SiloNode>().StartAsync(cancellationToken),
-            static (provider, cancellationToken) => provider.GetRequiredService<Silo>().StopAsync(cancellationToken));
+            static async (provider, cancellationToken) =>
+            {
+                await provider.GetRequiredService<Silo>().StopAsync(cancellationToken).ConfigureAwait(false);
+                await provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken).ConfigureAwait(false); // the web server waits for its links
+            });
         services.AddSingleton<SiloNode>();
         services.AddSingleton<GossipMembershipTable>();
         services.AddSingleton<IMembershipTable>(static provider => provider.GetRequiredService<GossipMembershipTable>());

@@ -29,11 +29,12 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     private readonly IServiceProvider _services;
     private readonly GossipClusteringOptions _options;
     private readonly NodeStart _start;
+    private readonly NodeStop _stop;
     private volatile bool _isStopping;
 
-    public SiloNode(GossipNode node, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<SiloNode> logger)
+    public SiloNode(GossipNode node, NodeStop stop, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<SiloNode> logger)
     {
-        (Node, _options, _services) = (node, options.Value, services);
+        (Node, _stop, _options, _services) = (node, stop, options.Value, services);
         _start = new NodeStart(node, StartNodeAsync);
         var host = services.GetService<IHostApplicationLifetime>();
         Stopping = host?.ApplicationStopping ?? CancellationToken.None;
@@ -144,7 +145,7 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
         return Task.CompletedTask;
     }
 
-    private Task StopAsync(CancellationToken cancellationToken) => Node.StopAsync(cancellationToken);
+    private Task StopAsync(CancellationToken cancellationToken) => _stop.RequestAsync(Node, cancellationToken);
 
     private sealed class Observer(Func<CancellationToken, Task> start, Func<CancellationToken, Task> stop) : ILifecycleObserver
     {

@@ -62,6 +62,7 @@ internal static partial class GossipConfiguration
     {
         section.Text(nameof(options.ClusterName), value => options.ClusterName = value);
         section.Text(nameof(options.ServiceId), value => options.ServiceId = value);
+        section.Text(nameof(options.ApplicationName), value => options.ApplicationName = value);
         section.Flag(nameof(options.AllowClusterRename), value => options.AllowClusterRename = value);
         section.Text(nameof(options.NodeId), value => options.NodeId = value);
         section.Text(nameof(options.BindAddress), value => options.BindAddress = value);

@@ -61,8 +61,8 @@ public sealed class GossipWebEndpoint
     /// <summary>
     /// Creates an endpoint for the node that <c>AddGossip</c> registered, and ties it to the application's shutdown. A web server cannot stop until its
     /// WebSockets have closed. To close them, the node stops before the web server, and after the <c>StoppingAsync</c> of services that were added later.
-    /// A silo's node leaves later, with its silo, so the endpoint closes the accepted connections itself. With <see cref="GossipOptions.WebOnly"/>, the
-    /// silo stops before the web server, too.
+    /// A node with a silo, a cache, hubs or a key ring leaves later, so the endpoint closes the accepted connections itself. With
+    /// <see cref="GossipOptions.WebOnly"/>, such a node and its silo stop before the web server, too.
     /// </summary>
     /// <param name="services">The services of the application.</param>
     /// <returns>The endpoint.</returns>
@@ -72,7 +72,8 @@ public sealed class GossipWebEndpoint
         var node = services.GetRequiredService<GossipNode>();
         var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var lifecycle = services.GetServices<IHostedService>().OfType<GossipHostedService>().FirstOrDefault();
-        if (lifecycle is null || !(lifecycle.OwnsNode || node.Options.WebOnly))
+        var hasParts = services.GetService<GossipApplicationPart>() is not null;
+        if (lifecycle is null || !((lifecycle.OwnsNode && !hasParts) || node.Options.WebOnly))
         {
             return new GossipWebEndpoint(node, stopping);
         }

@@ -135,7 +135,7 @@ internal sealed class AddressPlan : IDisposable
     }
 
     private static string[] GetSeeds(GossipOptions options, NodeEndpoint advertised) =>
-        options.Seeds.Count == 0 && !options.HasSeedProviders && (options.Client || (!options.WebOnly && options.BindAddress is null && advertised.IsLoopback))
+        options.GuessesSeeds() && !options.IsIsolated && (options.Client || (!options.WebOnly && options.BindAddress is null && advertised.IsLoopback))
             ? [.. Enumerable.Range(GossipAddress.DefaultPort, Math.Clamp(advertised.Port - GossipAddress.DefaultPort, MinGuessedSeeds, MaxLoopbackPorts))
                 .Where(port => port != advertised.Port)
                 .Select(port => $"{IPAddress.Loopback}:{port}")]

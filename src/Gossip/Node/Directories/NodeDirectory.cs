@@ -51,7 +51,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
     /// <exception cref="TableStoreException">The directory belongs to another cluster or node, or cannot be used.</exception>
     public static async Task<NodeDirectory?> ChooseAsync(GossipOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
-        if (options is not { Client: false, Table.DataDirectory: { } path })
+        if (options is not { Client: false, IgnoresDataDirectory: false, Table.DataDirectory: { } path })
         {
             return null;
         }

@@ -30,6 +30,12 @@ public class GossipOptions
     public string ServiceId { get; set; } = "";
 
     /// <summary>
+    /// The name that keeps this application's cache, hubs and key ring apart from those of other applications in the cluster, 1 to 128 characters. It must
+    /// be the same on all instances of the application. Default: null, which shares them with all applications that have no name.
+    /// </summary>
+    public string? ApplicationName { get; set; }
+
+    /// <summary>
     /// Whether the node takes over a <see cref="TableOptions.DataDirectory"/> that was used under another <see cref="ClusterName"/> and the same
     /// <see cref="ServiceId"/>. The table and the store continue under the name that has a majority of their voters' directories. If false, such a directory is
     /// refused. Default: false, but true for an Orleans silo.
@@ -151,6 +157,12 @@ public class GossipOptions
 
     /// <summary>The machine of a node in a simulation. Default: null.</summary>
     internal Node.SimulatedMachine? Machine { get; set; }
+
+    /// <summary>Whether the node never tries the default ports of its machine.</summary>
+    internal bool IsIsolated { get; set; }
+
+    /// <summary>Whether the data stays in memory. <see cref="TableOptions.DataDirectory"/> keeps its value for the libraries that require one.</summary>
+    internal bool IgnoresDataDirectory { get; set; }
 
     /// <summary>
     /// The preset of protocol intervals and timeouts that suits the network. All nodes of a cluster should use the same profile. Default:

@@ -79,6 +79,10 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         CheckCharacters(nameof(options.ServiceId), options.ServiceId, failures);
         CheckTrimmed($"{nameof(options.ClusterName)} is", options.ClusterName, failures);
         CheckTrimmed($"{nameof(options.ServiceId)} is", options.ServiceId, failures);
+        Require(options.ApplicationName is null or { Length: > 0 and <= MaxNameLength }, failures,
+            $"{nameof(options.ApplicationName)} is empty or longer than {MaxNameLength} characters: give every instance the same short name, or leave it out.");
+        CheckCharacters(nameof(options.ApplicationName), options.ApplicationName, failures);
+        CheckTrimmed($"{nameof(options.ApplicationName)} is", options.ApplicationName, failures);
         CheckNodeId(options.NodeId, failures);
         Require(options.ApplicationVersion is not null && Encoding.UTF8.GetByteCount(options.ApplicationVersion) <= MaxTextBytes, failures,
             $"{nameof(options.ApplicationVersion)} is null or longer than {MaxTextBytes} bytes: shorten it, or leave it out.");

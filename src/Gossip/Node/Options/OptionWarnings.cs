@@ -38,6 +38,7 @@ internal static class OptionWarnings
     [
         (nameof(options.ClusterName), options.ClusterName),
         (nameof(options.ServiceId), options.ServiceId),
+        (nameof(options.ApplicationName), options.ApplicationName),
         (nameof(options.ApplicationVersion), options.ApplicationVersion),
         (nameof(options.SeedsFile), options.SeedsFile),
         ($"{nameof(options.Table)}.{nameof(TableOptions.Zone)}", options.Table?.Zone),

@@ -1,0 +1,41 @@
+using System.Reflection;
+using Gossip.Node;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Hosting;
+
+/// <summary>Keeps an application that an integration test or a build runs away from other processes, and from the project's folder.</summary>
+internal static partial class TemporaryHost
+{
+    /// <summary>Whether the host belongs to ASP.NET Core's test server or to its OpenAPI generator. Names decide, because neither is referenced.</summary>
+    public static bool IsTemporary(IServiceCollection services, AssemblyName? program) => program?.Name == "GetDocument.Insider"
+        || services.Any(static service => !service.IsKeyedService && service.ImplementationType?.Namespace == "Microsoft.AspNetCore.TestHost");
+
+    public static void Isolate(GossipOptions options, IHostEnvironment? environment, ILogger logger)
+    {
+        if (options.GuessesSeeds() && options is { Client: true } or { BindAddress: null, AdvertiseAddress: null, WebOnly: false })
+        {
+            (options.BindAddress, options.IsIsolated) = ("127.0.0.1:0", true); // other processes guess only the default ports
+            Isolated(logger);
+        }
+
+        if (options.Table?.DataDirectory is { } path && (!Path.IsPathRooted(path) || IsInside(path, environment?.ContentRootPath)))
+        {
+            options.IgnoresDataDirectory = true;
+            InMemory(logger, path);
+        }
+    }
+
+    private static bool IsInside(string path, string? folder) => !string.IsNullOrEmpty(folder)
+        && Path.GetRelativePath(folder, path) is var relative && !Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
+
+    [LoggerMessage(113, LogLevel.Information, "This node looks for no others, because a test server or a build runs it. To join a cluster, set Gossip:Seeds.")]
+    private static partial void Isolated(ILogger logger);
+
+    [LoggerMessage(114, LogLevel.Information,
+        "This node keeps its data in memory instead of '{Directory}', because a test server or a build runs it. "
+        + "To keep the data, set Gossip:Table:DataDirectory to a full path outside the content root.")]
+    private static partial void InMemory(ILogger logger, string directory);
+}
