@@ -8,57 +8,55 @@ namespace Gossip.Caching;
 /// <summary>This node's part of the cache. It follows the gossip node from its construction on, and hands its entries over when the host stops.</summary>
 internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDisposable
 {
+    private const int RemovalsAtOnce = 64;
+
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly GossipCacheOptions _options;
+    private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly IDisposable[] _handlers;
     private readonly ITimer _sweeps;
     private readonly Task _running;
 
-    public CacheNode(IGossipMembers members, GossipMessaging messages, GossipCacheOptions options, Meter meter, ILogger logger, TimeProvider time)
+    public CacheNode(GossipNode node, GossipCacheOptions options, string application, long maxPageBytes, Meter meter, ILogger logger, TimeProvider time)
     {
-        (_options, _time, _logger, Table) = (options, time, logger, new EntryTable(options.MaxBytes, time));
-        var link = new CacheLink(messages, options.Timeout, time);
-        Rounds = new RoundKeeper(members, link, new Roster(Table, options.Copies), logger);
-        var server = new CacheServer(Table, Rounds, link);
-        Cache = new ClusterCache(Table, Rounds, link, server, new CacheMetrics(meter, Table, options.MaxBytes), options.Timeout, time);
+        (_timeout, _time, _logger, Entries) = (options.Timeout, time, logger, new EntryTable(new(options.MaxBytes, maxPageBytes), time));
+        Keeper = new SeatKeeper(node, Entries, options, application, logger, time);
+        var (server, metrics) = (new CacheServer(Entries, Keeper, time), new CacheMetrics(meter, Entries, options.MaxBytes));
+        Cache = new ClusterCache(node, Entries, Keeper, server, metrics, options.Timeout, time);
         _handlers =
         [
-            messages.HandleRequest(WireWriter.MessageType, (request, _) => new(MessagePayload.FromBytes(server.Answer(request.Sender, request.ReadBytes())))),
-            messages.HandleRequestInline(
-                WireWriter.QuickType, (request, sender) => MessagePayload.FromBytes(server.Answer(sender, request.ToArray(), isQuick: true))),
+            node.Messages.HandleInline(CacheWire.StatusType, Keeper.OnStatus),
+            node.Messages.HandleRequestInline(CacheWire.QuickType, (request, _) => server.Answer(request, isQuick: true)),
+            node.Messages.HandleRequest(CacheWire.BulkType, (request, _) => new(server.Answer(request.ReadBytes().Span, isQuick: false))),
         ];
-        _sweeps = time.CreateTimer(_ => Table.RemoveExpired(), null, SweepPeriod, SweepPeriod);
-        _running = Task.WhenAny(Rounds.RunAsync(_stopping.Token), new Handover(Rounds, Table, link).RunAsync(_stopping.Token)).Unwrap();
+        _sweeps = time.CreateTimer(_ => Entries.RemoveExpired(), null, SweepPeriod, SweepPeriod);
+        _running = RunAsync(new MemberWatch(node, Keeper, metrics, application, logger, time), _stopping.Token);
     }
 
     public ClusterCache Cache { get; }
 
-    public EntryTable Table { get; }
+    public EntryTable Entries { get; }
 
-    public RoundKeeper Rounds { get; }
+    public SeatKeeper Keeper { get; }
 
     /// <summary>Comes before the web server and the gossip node stop. The node goes on using the other nodes' entries until it leaves.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        if (Rounds.Round.Members.IsEmpty || Rounds.HasEnded)
+        Keeper.Change(static roster => roster.Retire());
+        var (served, progressAt) = (Entries.CopiesServed, _time.GetTimestamp());
+        while (Keeper.Changed is var changed && !_running.IsCompleted && !Keeper.HasEnded && Keeper.Ask(static roster => roster is { Seat: not null, HasHeir: true }))
         {
-            return;
-        }
+            (served, progressAt) = Entries.CopiesServed == served ? (served, progressAt) : (Entries.CopiesServed, _time.GetTimestamp());
+            if (cancellationToken.IsCancellationRequested || _time.GetElapsedTime(progressAt) >= _timeout)
+            {
+                _logger.NotHandedOver(CacheHealth.Of(Keeper).Description ?? "Raise GossipCache:Timeout and the host's ShutdownTimeout.");
+                return;
+            }
 
-        Rounds.Change(static roster => roster.Retire());
-        using var timeout = new CancellationTokenSource(_options.Timeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        try
-        {
-            await Rounds.WaitAsync(static round => round.IsSettled, either.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            _logger.NotHandedOver(Rounds.Obstacle ?? "Raise GossipCache:Timeout and the host's ShutdownTimeout.");
+            await changed.WaitAsync(CacheTiming.Beat, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -66,22 +64,55 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Once a host has started, a platform may stop the old instances. They must know by then that this one can take their entries.</summary>
+    public Task StartedAsync(CancellationToken cancellationToken) => Cache.StartAsync(cancellationToken).AsTask();
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Disagreement affects all nodes at once, so it is only degraded. Unhealthy would take the whole farm out of service.</summary>
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        _running.IsCompleted ? HealthCheckResult.Unhealthy("The cache has stopped.", _running.Exception)
-        : Rounds.Obstacle is { } obstacle ? HealthCheckResult.Degraded($"Calls of the cache are waiting. {obstacle}")
-        : HealthCheckResult.Healthy());
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(_running.IsCompleted ? HealthCheckResult.Unhealthy("The cache has stopped. The log says why.") : CacheHealth.Of(Keeper));
 
     public void Dispose()
     {
         _stopping.Cancel(); // not disposed, because the container disposes this object once for each of its registrations
         _sweeps.Dispose();
         Array.ForEach(_handlers, static handler => handler.Dispose());
+    }
+
+    private async Task RunAsync(MemberWatch watch, CancellationToken stopping)
+    {
+        var copier = new PartitionCopier(Keeper, Entries, _time);
+        var ended = await Task.WhenAny(watch.RunAsync(stopping), copier.RunAsync(stopping), ReconcileAsync(stopping)).ConfigureAwait(false);
+        if (ended.Exception?.InnerException is { } error && !Keeper.HasEnded)
+        {
+            _logger.Failed(error);
+        }
+
+        await _stopping.CancelAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Removes what the <see cref="SplitJournal"/> has noted.</summary>
+    private async Task ReconcileAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var changed = Keeper.Changed;
+            if (Keeper.Journal.TakeDue() is var (keys, isWhole))
+            {
+                var removing = Parallel.ForEachAsync(
+                    keys,
+                    new ParallelOptions { MaxDegreeOfParallelism = RemovalsAtOnce, CancellationToken = stopping },
+                    (key, token) => Cache.WriteAsync(CacheItem.Removal(key), isEverywhere: key[0] is KeySpace.Hybrid or KeySpace.HybridTag, token));
+                await removing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!isWhole || !removing.IsCompletedSuccessfully)
+                {
+                    _logger.NotReconciled(removing.Exception?.InnerException);
+                }
+            }
+
+            await changed.WaitAsync(stopping).ConfigureAwait(false);
+        }
     }
 }

@@ -1,8 +1,8 @@
 namespace Gossip;
 
 /// <summary>
-/// The cache could not reach the nodes that it needs within <see cref="GossipCacheOptions.Timeout"/>. After a write or removal that failed so, readers
-/// can get the old or the new value. Repeat the call.
+/// The cache could not reach the nodes that it needs within <see cref="GossipCacheOptions.Timeout"/>, or it went on without this node during a write.
+/// After a write or removal that failed so, readers can get the old or the new value. Repeat the call.
 /// </summary>
 public sealed class GossipCacheException : GossipException
 {

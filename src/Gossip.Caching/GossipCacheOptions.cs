@@ -14,9 +14,9 @@ public sealed class GossipCacheOptions
 
     /// <summary>
     /// The memory that entries may take on this node, with their keys and tags. Beyond it, those that were used longest ago are evicted. At least 8 MiB.
-    /// Default: 256 MiB.
+    /// Default: 256 MiB, or a quarter of the process's memory limit if that is less.
     /// </summary>
-    public long MaxBytes { get; set; } = 256 << 20;
+    public long MaxBytes { get; set; } = DefaultBytes(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     /// <summary>
     /// The number of nodes that keep each entry, from 1 to 8. With 1, a crash loses the node's entries. If nodes differ, the highest number counts.
@@ -25,8 +25,10 @@ public sealed class GossipCacheOptions
     public int Copies { get; set; } = 2;
 
     /// <summary>
-    /// How long a call may wait for other nodes before it throws <see cref="GossipCacheException"/>. It should be longer than the cluster needs to declare
-    /// a lost host dead. Greater than zero, and at most one hour. Default: 10 s.
+    /// How long a call may wait for other nodes before it throws <see cref="GossipCacheException"/>. It should be longer than the 5 s that a tie
+    /// between two nodes can take. Greater than zero, and at most one hour. Default: 10 s.
     /// </summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    internal static long DefaultBytes(long memoryLimit) => Math.Clamp(memoryLimit / 4, MinBytes, 256 << 20);
 }

@@ -23,7 +23,7 @@ public static class GossipCacheServiceCollectionExtensions
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets options in code, after they are read from the section <c>GossipCache</c>. Default: none.</param>
     /// <returns>The service collection.</returns>
-    /// <remarks>After a write or removal has returned, no connected node serves the old value. A value can have at most 4 MiB.</remarks>
+    /// <remarks>After a write or removal has returned, no node serves the old value. A value can have at most 4 MiB.</remarks>
     public static IServiceCollection AddGossipCache(this IServiceCollection services, Action<GossipCacheOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -33,44 +33,44 @@ public static class GossipCacheServiceCollectionExtensions
             AddAdapters(services);
         }
 
+        HybridRegistration.Add(services);
         return configure is null ? services : services.Configure(configure);
     }
 
     private static void AddNode(IServiceCollection services)
     {
-        services.AddGossip().AddMetrics().AddLogging();
-        services.AddOptions<GossipOptions>().Validate(
-            static node => !node.Client, "The cache works only on members of the cluster. Remove Gossip:Client.");
+        services.AddGossipApplication("cache", needsMember: true).AddMetrics().AddLogging();
         services.AddOptions<GossipCacheOptions>()
-            .BindConfiguration(GossipCacheOptions.SectionName, static binder => binder.ErrorOnUnknownConfiguration = true)
-            .Validate(static options => options.MaxBytes >= GossipCacheOptions.MinBytes, "GossipCache:MaxBytes must be at least 8388608 (8 MiB).")
+            .BindGossipSection(GossipCacheOptions.SectionName, static (section, options) =>
+            {
+                options.MaxBytes = section.Size(nameof(options.MaxBytes)) ?? options.MaxBytes;
+                options.Copies = section.Number(nameof(options.Copies)) ?? options.Copies;
+                options.Timeout = section.Time(nameof(options.Timeout)) ?? options.Timeout;
+            })
+            .Validate(static options => options.MaxBytes >= GossipCacheOptions.MinBytes, "GossipCache:MaxBytes must be at least 8MiB.")
             .Validate(static options => options.Copies is >= 1 and <= GossipCacheOptions.MaxCopies, "GossipCache:Copies must be from 1 to 8.")
-            .Validate(static options => options.Timeout is { Ticks: > 0, TotalHours: <= 1 }, "GossipCache:Timeout must be above zero, and at most 01:00:00.")
+            .Validate(static options => options.Timeout is { Ticks: > 0, TotalHours: <= 1 }, "GossipCache:Timeout must be above zero, and at most 1h.")
             .ValidateOnStart();
         services.AddSingleton(static provider => new CacheNode(
-            provider.GetRequiredService<IGossipMembers>(),
-            provider.GetRequiredService<GossipMessaging>(),
+            provider.GetRequiredService<GossipNode>(),
             provider.GetRequiredService<IOptions<GossipCacheOptions>>().Value,
+            provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName ?? "",
+            Math.Max(0, provider.GetRequiredService<IOptions<OutputCacheOptions>>().Value.SizeLimit),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory),
-            provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
+            provider.GetRequiredService<GossipNode>().Time));
         services.AddHostedService(static provider => provider.GetRequiredService<CacheNode>());
         services.AddHealthChecks().AddCheck<CacheNode>("gossip-cache", tags: ["ready"]);
     }
 
-    /// <summary>MVC, <c>AddOutputCache</c> and <c>AddHybridCache</c> add their defaults only if there is none, so the calls may come in any order.</summary>
+    /// <summary>MVC and <c>AddOutputCache</c> add their defaults only if there is none, so the calls may come in any order.</summary>
     private static void AddAdapters(IServiceCollection services)
     {
-        services.AddHybridCache(); // for its options and serializers
+        services.AddSingleton(Cache);
         services.AddSingleton<IBufferDistributedCache>(
-            static provider => new GossipDistributedCache(Cache(provider), provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
+            static provider => new GossipDistributedCache(Cache(provider), provider.GetRequiredService<GossipNode>().Time));
         services.RemoveAll<IDistributedCache>().AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<IBufferDistributedCache>());
         services.RemoveAll<IOutputCacheStore>().AddSingleton<IOutputCacheStore>(static provider => new GossipOutputCacheStore(Cache(provider)));
-        services.RemoveAll<HybridCache>().AddSingleton<HybridCache>(static provider => new GossipHybridCache(
-            Cache(provider),
-            new HybridValues(provider),
-            provider.GetRequiredService<IOptions<HybridCacheOptions>>().Value,
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory)));
 
         static ClusterCache Cache(IServiceProvider provider) => provider.GetRequiredService<CacheNode>().Cache;
     }

@@ -6,7 +6,7 @@ namespace Gossip.DataProtection;
 /// <summary>Passes a key ring from a running instance to a new one, without the voters. Encrypted keys stay encrypted.</summary>
 internal sealed class KeyExchange(GossipNode node, string prefix)
 {
-    private const int MessageType = 117;
+    private const int MessageType = 123; // as a request; FusionCache has the messages of this type
 
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2) };
 

@@ -1,5 +1,6 @@
 using Gossip.Simulation.Messages;
 using Gossip.World;
+using Gossip.World.Cache;
 
 FixedHashes.Demand();
 LonePool.Demand();
@@ -14,6 +15,11 @@ Task<int> PlayAsync(string[] command) => command switch
     ["messages", var first, var count] => PlaySeedsAsync(first, count, "messages {0} 1", world => MessagingRun.PlayAsync(world, null), MessagingRun.CheckVariety),
     ["messages", var first, var count, var bug] when Plant.All.TryGetValue(bug, out var plant) =>
         PlaySeedsAsync(first, count, $"messages {{0}} 1 {bug}", world => MessagingRun.PlayAsync(world, plant())),
+    ["caches"] => campaign.PlayAsync(CacheStories.All.Select(static story => new Play($"caches 1 1 {story.Key}", 1, story.Value))),
+    ["caches", var first, var count] => PlaySeedsAsync(first, count, "caches {0} 1", world => CacheStories.PlayRandomAsync(world)),
+    ["caches", var first, var count, var name] when CacheStories.All.TryGetValue(name, out var story) => PlaySeedsAsync(first, count, $"caches {{0}} 1 {name}", story),
+    ["caches", var first, var count, var bug] when CacheBugs.All.TryGetValue(bug, out var plant) =>
+        PlaySeedsAsync(first, count, $"caches {{0}} 1 {bug}", world => CacheStories.PlayRandomAsync(world, plant)),
     ["scripts"] => PlayScriptsAsync(ofPods: false),
     ["pods"] => PlayScriptsAsync(ofPods: true),
     ["scripts", var name] when Scripts.All.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"scripts {name}", 1, script)]),
@@ -36,6 +42,8 @@ static async Task<int> ExplainAsync()
           pods FIRST COUNT             lost pods and partitions, with a list of all instances that is late, flaps or fails
           laptops FIRST COUNT          two nodes on one machine, which are killed and started again
           messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
+          caches FIRST COUNT [NAME]    the cache under overlapping faults, or in one story. Bugs to plant: {string.Join(", ", CacheBugs.All.Keys)}
+          caches                       all stories of the cache: {string.Join(", ", CacheStories.All.Keys)}
           pods                         the scripts whose names begin with "pods-"
           scripts [NAME]               all other scripts, or one of: {string.Join(", ", Scripts.All.Keys)}
         """);

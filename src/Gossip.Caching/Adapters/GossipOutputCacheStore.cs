@@ -38,7 +38,7 @@ internal sealed class GossipOutputCacheStore(ClusterCache cache) : IOutputCacheB
     }
 
     public ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken) =>
-        cache.WriteAsync(CacheItem.Removal(Tag(tag)), isEverywhere: true, cancellationToken);
+        cache.WriteAsync(CacheItem.Removal(Tag(tag)), isEverywhere: false, cancellationToken);
 
     private static string Key(string key) => KeySpace.Key(KeySpace.Output, key);
 

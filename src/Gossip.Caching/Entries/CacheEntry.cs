@@ -3,8 +3,8 @@ namespace Gossip.Caching;
 /// <summary>An item in the memory of this node. One without a value records a recent removal. Guarded by the lock of <see cref="EntryTable"/>.</summary>
 internal sealed class CacheEntry
 {
-    /// <summary>This object, its node in the list, its place in the dictionary, and the headers of its key and its message. A test measures it.</summary>
-    private const int Overhead = 420;
+    /// <summary>This object, its node in the list, its place in the dictionary, and the headers of its key and its value. A test measures it.</summary>
+    private const int Overhead = 320;
 
     /// <summary>The header of a tag's text, and the entry's place in the tag's set, which may be the tag's alone.</summary>
     private const int TagOverhead = 320;
@@ -31,17 +31,17 @@ internal sealed class CacheEntry
 
     public bool HasValue => _item.Value is not null;
 
-    /// <summary>The position in the <see cref="WriteJournal"/> of the last write of this key on this node, or 0.</summary>
-    public long Position { get; init; }
+    /// <summary>The <see cref="EntryTable.Position"/> of the last write of this key on this node, or 0.</summary>
+    public long Position { get; set; }
 
-    /// <summary>Whether this is a local copy of <c>HybridCache</c>, which is never handed over.</summary>
-    public bool IsLocalCopy { get; init; }
+    /// <summary>Orders the entries by their arrival, so that a copy can go on where it stopped.</summary>
+    public long Serial { get; set; }
+
+    public TimeSpan Used => _used;
 
     public LinkedListNode<CacheEntry> Node { get; }
 
-    /// <summary>Texts count twice, because the value is a part of the message that brought them.</summary>
-    public long Size =>
-        Overhead + (2L * sizeof(char) * Key.Length) + (_item.Value?.Length ?? 0) + Tags.Sum(static tag => TagOverhead + (2L * sizeof(char) * tag.Length));
+    public long Size => Overhead + _item.MaxEncodedBytes + ((long)TagOverhead * Tags.Length);
 
     public bool IsExpired(TimeSpan now) => now - _created >= _item.Lifetime || now - _used >= _item.Sliding;
 

@@ -1,57 +1,79 @@
+using System.Runtime.InteropServices;
+using Gossip.Wire;
+
 namespace Gossip.Caching;
 
 /// <summary>A key with its value, as it is written, handed over and read. Its times are durations, so the nodes' clocks need not agree.</summary>
 /// <param name="Key">The key, which begins with a letter of <see cref="KeySpace"/>.</param>
 /// <param name="Value">The value. Null for a removal.</param>
-internal readonly record struct CacheItem(string Key, ReadOnlyMemory<byte>? Value)
+[WireMessage]
+internal readonly partial record struct CacheItem([Field(1)] string Key, [Field(2)] ReadOnlyMemory<byte>? Value)
 {
+    /// <summary>The most that the keys, lengths and numbers of an item's fields take, and those of one tag.</summary>
+    private const int FieldBytes = 64, TagBytes = 4;
+
     /// <summary>The keys whose removal also removes this item.</summary>
+    [Field(3)]
     public string[] Tags { get; init; } = [];
 
     /// <summary>Orders the writes of one key, so that all its owners keep the same one.</summary>
+    [Field(4, Max = CacheWire.Large)]
     public long Stamp { get; init; }
 
     /// <summary>The time until the item expires at the latest.</summary>
+    [Field(5)]
     public TimeSpan Lifetime { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The time without a read after which the item expires.</summary>
+    [Field(6)]
     public TimeSpan Sliding { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The time since the last read.</summary>
+    [Field(7, Max = CacheWire.Large)]
     public TimeSpan Idle { get; init; }
 
+    public int MaxEncodedBytes => FieldBytes + (Key.Length * sizeof(char)) + (Value?.Length ?? 0)
+        + (Tags.Length == 0 ? 0 : Tags.Sum(static tag => TagBytes + (tag.Length * sizeof(char))));
+
     public static CacheItem Removal(string key) => new(key, null);
-}
 
-/// <summary>Keeps the keys and tags of the interfaces apart.</summary>
-internal static class KeySpace
-{
-    public const char Distributed = 'd';
-    public const char Output = 'o';
-    public const char OutputTag = 'O';
-    public const char Hybrid = 'h';
-    public const char HybridTag = 'H';
+    /// <summary>Texts are UTF-16, because UTF-8 would turn different lone surrogates into one key.</summary>
+    private static void WriteKey(ref WireWriter writer, int field, string value) => writer.Bytes(field, MemoryMarshal.AsBytes(value.AsSpan()));
 
-    /// <summary>The keys of output caching contain a URL and headers. Kestrel allows 40 KiB of them.</summary>
-    public const int MaxLength = 64 << 10;
+    private static bool TryReadKey(ReadOnlySpan<byte> bytes, out string value) => (value = new(MemoryMarshal.Cast<byte, char>(bytes))).Length > 0;
 
-    public static string Key(char space, string key)
+    private static void WriteValue(ref WireWriter writer, int field, ReadOnlyMemory<byte>? value) => writer.Bytes(field, value.GetValueOrDefault().Span);
+
+    private static bool TryReadValue(ReadOnlySpan<byte> bytes, out ReadOnlyMemory<byte>? value)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        return key.Length <= MaxLength
-            ? string.Concat([space], key)
-            : throw new ArgumentException($"A key or tag of the cache has {key.Length} characters, but at most {MaxLength} are allowed.", nameof(key));
+        value = bytes.ToArray();
+        return bytes.Length <= GossipCacheOptions.MaxValueBytes;
     }
 
-    /// <summary>FNV-1a, the same on all nodes. Keys that collide only cost each other a miss.</summary>
-    public static ulong Hash(string text)
+    private static void WriteTags(ref WireWriter writer, int field, string[] value)
     {
-        var hash = 0xCBF2_9CE4_8422_2325;
-        foreach (var unit in text)
+        var mark = writer.Begin(field);
+        foreach (var tag in value)
         {
-            hash = (hash ^ unit) * 0x0000_0100_0000_01B3;
+            WriteKey(ref writer, field: 1, tag);
         }
 
-        return hash;
+        writer.End(mark);
+    }
+
+    private static bool TryReadTags(ReadOnlySpan<byte> bytes, out string[] value)
+    {
+        List<string>? tags = null;
+        var reader = new WireReader(bytes);
+        while (reader.Next())
+        {
+            if (reader.Field == 1 && TryReadKey(reader.Bytes, out var tag))
+            {
+                (tags ??= []).Add(tag);
+            }
+        }
+
+        value = tags?.ToArray() ?? [];
+        return !reader.Malformed;
     }
 }

@@ -2,289 +2,239 @@ using System.Runtime.InteropServices;
 
 namespace Gossip.Caching;
 
-/// <summary>
-/// The entries of this node, within a budget. Calls name the <see cref="Round"/> that they belong to, and those of another one change nothing. Thread-safe.
-/// </summary>
-internal sealed class EntryTable(long maxBytes, TimeProvider time)
+/// <summary>The entries of this node. Calls name their <see cref="PartitionTable"/>, and those of another one change nothing. Thread-safe.</summary>
+internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
 {
+    /// <summary>Small enough not to hold up the reads that share the connection.</summary>
+    private const int CopyBytes = 256 << 10;
+
+    private const int ForgottenSlots = 16 << 10;
+
     /// <summary>How long the record of a removal is kept. It stops older writes that are still under way, so it outlasts their timeouts.</summary>
     private static readonly TimeSpan RemovalLifetime = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
-    private readonly Dictionary<string, CacheEntry> _entries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<CacheEntry>> _tagged = new(StringComparer.Ordinal);
-    private readonly LinkedList<CacheEntry> _byUse = new();
-    private readonly WriteJournal _journal = new();
 
-    /// <summary>For the keys that fall into each slot: the latest write whose entry is gone.</summary>
-    private readonly long[] _forgotten = new long[WriteJournal.Capacity];
+    /// <summary>The entries of each partition, and last the records of removed tags.</summary>
+    private readonly Dictionary<string, CacheEntry>[] _partitions =
+        [.. Enumerable.Range(0, PartitionTable.Size + 1).Select(static _ => new Dictionary<string, CacheEntry>(StringComparer.Ordinal))];
 
-    private ulong _round;
-    private long _roundStart;
+    private readonly bool[] _isComplete = new bool[PartitionTable.Size];
 
-    public long Bytes { get; private set; }
+    /// <summary>For the keys that fall into each slot: the latest write whose entry is gone. Sessions have their own, so pages cannot cost one.</summary>
+    private readonly long[] _forgotten = new long[2 * ForgottenSlots];
 
-    public int Count => _byUse.Count;
+    private ulong _tableId;
+    private Seat? _seat;
+    private long _tableStart;
+    private long _serial;
+
+    public EntryBudget Budget => budget;
 
     public long Evictions { get; private set; }
 
-    /// <summary>The number of writes so far. Pass it to <see cref="HasChanged"/> later.</summary>
-    public long Position => _journal.Position;
+    /// <summary>The number of writes so far.</summary>
+    public long Position { get; private set; }
 
-    /// <summary>The highest stamp that was written here. This node's own stamps stay above it.</summary>
+    /// <summary>The number of answers to nodes that copy from this one.</summary>
+    public long CopiesServed { get; private set; }
+
+    /// <summary>The highest stamp that was here. This node's own stamps stay above it.</summary>
     public long HighestStamp { get; private set; }
 
     private TimeSpan Now => time.GetElapsedTime(_start);
 
-    /// <summary>Refuses the calls of earlier rounds from now on. Drops the local copies, because their owners may have changed unseen.</summary>
-    public void BeginRound(ulong round)
+    /// <summary>Refuses the calls of earlier tables from now on, and drops the partitions that writes no longer reach here.</summary>
+    /// <returns>The number of entries that were dropped.</returns>
+    public int Enter(PartitionTable? table, Seat? seat)
     {
         lock (_gate)
         {
-            (_round, _roundStart) = (round, Position);
-            RemoveAll(static entry => entry.IsLocalCopy);
+            var before = budget.Count;
+            for (var i = 0; i < PartitionTable.Size; i++)
+            {
+                var (partition, bit) = (table?.Partitions[i] ?? default, seat?.Bit ?? 0);
+                if (seat != _seat || (partition.Writers & bit) == 0)
+                {
+                    _partitions[i].Values.ToList().ForEach(Unlink);
+                    (_partitions[i], _isComplete[i]) = (new(StringComparer.Ordinal), false);
+                }
+
+                _isComplete[i] |= (partition.Readers & bit) != 0;
+            }
+
+            (_tableId, _seat, _tableStart) = (seat is null ? 0 : table!.Id, seat, Position);
+            return before - budget.Count;
         }
     }
 
-    /// <summary>Finds a value, and renews its sliding expiration. <c>IsTouchDue</c> says whether the other owners should renew it, too.</summary>
-    public (Outcome Outcome, CacheItem Item, bool IsTouchDue) Read(ulong round, string key, bool takesLocalCopy = true)
+    /// <summary>Finds a value, and renews its sliding expiration. Returns false for another table.</summary>
+    public bool TryRead(ulong tableId, string key, out CacheItem? item, out bool isTouchDue)
+    {
+        (item, isTouchDue) = (null, false);
+        lock (_gate)
+        {
+            if (tableId == _tableId && Find(key) is { HasValue: true } entry && Now is var now && !entry.IsExpired(now))
+            {
+                EntryBudget.Use(entry);
+                (isTouchDue, item) = (entry.Use(now), entry.ToItem(now));
+            }
+
+            return tableId == _tableId;
+        }
+    }
+
+    /// <summary>Writes or removes keys, unless they have a later stamp. The removal of a tag removes the entries that have it.</summary>
+    public CacheReply Write(ulong tableId, params ReadOnlySpan<CacheItem> items)
+    {
+        lock (_gate)
+        {
+            if (tableId != _tableId)
+            {
+                return CacheReply.Refused;
+            }
+
+            var (now, later) = (Now, 0L);
+            foreach (ref readonly var item in items)
+            {
+                if (KeySpace.IsTag(item.Key))
+                {
+                    foreach (var tagged in _tagged.GetValueOrDefault(item.Key)?.ToArray() ?? [])
+                    {
+                        Put(CacheItem.Removal(tagged.Key) with { Stamp = tagged.Stamp }, tagged.Position, now);
+                    }
+                }
+                else if (Find(item.Key) is { } existing && existing.Stamp >= item.Stamp)
+                {
+                    (existing.Position, later) = (++Position, Math.Max(later, existing.Stamp));
+                    continue;
+                }
+
+                Put(item, ++Position, now);
+            }
+
+            return CacheReply.Done with { Stamp = later };
+        }
+    }
+
+    /// <summary>Stores a computed value, unless its key or a tag was written after a <see cref="Position"/>.</summary>
+    public Outcome Fill(ulong tableId, in CacheItem item, long since)
+    {
+        lock (_gate)
+        {
+            if (tableId != _tableId || IsWritten(item, since) || Find(item.Key)?.Stamp >= item.Stamp)
+            {
+                return Outcome.Outdated;
+            }
+
+            Put(item, PositionOf(item.Key), Now);
+            return Outcome.Done;
+        }
+    }
+
+    /// <summary>Gets the next entries of a partition for its new owner. That does not count as a use.</summary>
+    public CacheReply Copy(ulong tableId, int partition, long after)
+    {
+        lock (_gate)
+        {
+            if (tableId != _tableId)
+            {
+                return CacheReply.Refused;
+            }
+
+            var (now, bytes) = (Now, 0L);
+            var rest = _partitions[partition].Values.Where(entry => entry.Serial > after && entry.HasValue && !entry.IsExpired(now)).ToList();
+            var page = rest.OrderBy(static entry => entry.Serial).TakeWhile(entry => (bytes += entry.Size) - entry.Size < CopyBytes).ToList();
+            CopiesServed++;
+            return new(Outcome.Done, [.. page.Select(entry => entry.ToItem(now))], page.Count < rest.Count ? page[^1].Serial : 0);
+        }
+    }
+
+    /// <summary>Takes over entries from another owner. A write that has come here directly is at least as new.</summary>
+    public void TakeOver(ulong tableId, params ReadOnlySpan<CacheItem> items)
     {
         lock (_gate)
         {
             var now = Now;
-            if (!IsCurrent(round))
+            foreach (ref readonly var item in tableId == _tableId ? items : [])
             {
-                return (Outcome.OtherRound, default, false);
-            }
-
-            if (!_entries.TryGetValue(key, out var entry) || !entry.HasValue || entry.IsExpired(now) || (entry.IsLocalCopy && !takesLocalCopy))
-            {
-                return (Outcome.Missing, default, false);
-            }
-
-            _byUse.Remove(entry.Node);
-            _byUse.AddFirst(entry.Node);
-            var isTouchDue = entry.Use(now);
-            return (Outcome.Done, entry.ToItem(now), isTouchDue);
-        }
-    }
-
-    /// <summary>Writes or removes a key, and removes the entries that have this key as a tag. Returns the stamp of a later write that prevents it.</summary>
-    public (Outcome Outcome, long Stamp) Write(ulong round, in CacheItem item)
-    {
-        lock (_gate)
-        {
-            if (!IsCurrent(round))
-            {
-                return (Outcome.OtherRound, 0);
-            }
-
-            var later = 0L;
-            HighestStamp = Math.Max(HighestStamp, item.Stamp);
-            foreach (var tagged in _tagged.GetValueOrDefault(item.Key)?.ToArray() ?? [])
-            {
-                later = Math.Max(later, tagged.Stamp); // a local copy of it is only refused by a removal with a higher stamp
-                Remove(tagged);
-            }
-
-            // An equal stamp is that of the same write, which was reserved or copied here.
-            if (_entries.GetValueOrDefault(item.Key) is { } existing
-                && (existing.Stamp > item.Stamp || (existing.Stamp == item.Stamp && !existing.IsLocalCopy)))
-            {
-                return (Outcome.Later, Math.Max(later, existing.Stamp));
-            }
-
-            // After a later removal of one of its tags, the write still replaces the old value.
-            later = Math.Max(later, StampOfTags(item));
-            var kept = item.Value is not null && later < item.Stamp
-                ? item
-                : CacheItem.Removal(item.Key) with { Stamp = item.Stamp, Lifetime = RemovalLifetime };
-            Put(new CacheEntry(kept, Now) { Position = _journal.Add(item.Key) }, isRecent: true);
-            return (later < item.Stamp ? Outcome.Done : Outcome.Later, later);
-        }
-    }
-
-    /// <summary>Takes over an entry from its previous owner, unless its key was written in this round.</summary>
-    public Outcome TakeOver(ulong round, in CacheItem item)
-    {
-        lock (_gate)
-        {
-            var (now, existing) = (Now, _entries.GetValueOrDefault(item.Key));
-            if (!HasChanged(round, item.Key, item.Tags, _roundStart) && (existing is not { HasValue: true, IsLocalCopy: false } || existing.IsExpired(now)))
-            {
-                // In a full table, it only displaces entries that were used longer ago.
-                Put(new CacheEntry(item, now) { Position = PositionOf(item.Key) }, isRecent: item.Idle <= _byUse.Last?.Value.ToItem(now).Idle);
-            }
-
-            return IsCurrent(round) ? Outcome.Done : Outcome.OtherRound;
-        }
-    }
-
-    /// <summary>Keeps a local copy of a value that was read or computed, unless its key or a tag was written meanwhile.</summary>
-    public void KeepLocalCopy(ulong round, in CacheItem item, long since)
-    {
-        lock (_gate)
-        {
-            if (_entries.GetValueOrDefault(item.Key) is not { HasValue: true, IsLocalCopy: false })
-            {
-                TryPutLocal(round, item, since);
+                if (!IsWritten(item, _tableStart) && !(Find(item.Key)?.Stamp >= item.Stamp))
+                {
+                    Put(item, PositionOf(item.Key), now);
+                }
             }
         }
     }
 
-    /// <summary>
-    /// Notes the stamp of a computed value before it is sent, unless its key or a tag was written meanwhile. A removal that comes here later then learns
-    /// that it must be repeated above that stamp.
-    /// </summary>
-    public bool TryReserve(ulong round, in CacheItem item, long since)
+    public bool IsComplete(int partition) => _isComplete[partition];
+
+    public void Complete(ulong tableId, int partition)
     {
         lock (_gate)
         {
-            return TryPutLocal(round, item with { Value = null, Lifetime = RemovalLifetime }, since);
+            _isComplete[partition] |= tableId == _tableId;
         }
     }
 
-    /// <summary>Whether the round has ended, or a key or one of its tags may have been written since a <see cref="Position"/>.</summary>
-    public bool HasChanged(ulong round, string key, string[] tags, long since)
-    {
-        lock (_gate)
-        {
-            return !IsCurrent(round) || PositionOf(key) > since || IsWritten(tags, since);
-        }
-    }
-
-    /// <summary>Whether one of some keys may have been written since a <see cref="Position"/>.</summary>
-    public bool IsWritten(string[] keys, long since)
-    {
-        lock (_gate)
-        {
-            return Array.Exists(keys, key => PositionOf(key) > since);
-        }
-    }
-
-    /// <inheritdoc cref="WriteJournal.Since"/>
-    public ulong[]? WrittenSince(long position)
-    {
-        lock (_gate)
-        {
-            return _journal.Since(position);
-        }
-    }
-
-    /// <summary>Drops the entries whose key or tag has one of the hashes, or all entries for null. Returns their number.</summary>
-    public int Drop(ulong[]? hashes)
-    {
-        var written = hashes?.ToHashSet();
-        lock (_gate)
-        {
-            return hashes is [] ? 0 : RemoveAll(entry => entry.HasValue && (IsWritten(entry.Key) || Array.Exists(entry.Tags, IsWritten)));
-        }
-
-        bool IsWritten(string name) => written?.Contains(KeySpace.Hash(name)) != false;
-    }
-
-    /// <summary>Lists the keys to hand over, the most recently used last.</summary>
+    /// <summary>Lists the keys that have a value.</summary>
     public string[] Keys()
     {
         lock (_gate)
         {
-            return [.. _byUse.Where(static entry => entry is { HasValue: true, IsLocalCopy: false }).Select(static entry => entry.Key).Reverse()];
+            return [.. _partitions.SelectMany(static entries => entries.Values).Where(static entry => entry.HasValue).Select(static entry => entry.Key)];
         }
     }
 
-    /// <summary>Gets an entry to hand over. That does not count as a use.</summary>
-    public CacheItem? Peek(string key)
+    /// <summary>Leaves out the partitions that are being copied, where an expired entry still says which key exactly was written.</summary>
+    public void RemoveExpired()
     {
-        lock (_gate)
+        var now = Now;
+        foreach (var partition in Enumerable.Range(0, _partitions.Length).Where(i => i == PartitionTable.Size || _isComplete[i]))
         {
-            var now = Now;
-            return _entries.GetValueOrDefault(key) is { HasValue: true, IsLocalCopy: false } entry && !entry.IsExpired(now) ? entry.ToItem(now) : null;
-        }
-    }
-
-    /// <summary>Drops an entry that its new owners have.</summary>
-    public void Release(ulong round, string key)
-    {
-        lock (_gate)
-        {
-            if (IsCurrent(round) && _entries.GetValueOrDefault(key) is { HasValue: true } entry)
+            lock (_gate)
             {
-                Remove(entry);
+                _partitions[partition].Values.Where(entry => entry.IsExpired(now)).ToList().ForEach(Remove);
             }
         }
     }
 
-    public void RemoveExpired()
+    private static int Slot(string key) => (int)(KeySpace.Hash(key) % ForgottenSlots) + (key[0] == KeySpace.Distributed ? ForgottenSlots : 0);
+
+    private Dictionary<string, CacheEntry> HomeOf(string key) => _partitions[KeySpace.IsTag(key) ? PartitionTable.Size : KeySpace.PartitionOf(key)];
+
+    private CacheEntry? Find(string key) => HomeOf(key).TryGetValue(key, out var entry) ? entry : null;
+
+    private long PositionOf(string key) => Find(key)?.Position ?? _forgotten[Slot(key)];
+
+    private bool IsWritten(in CacheItem item, long since) => PositionOf(item.Key) > since || Array.Exists(item.Tags, tag => PositionOf(tag) > since);
+
+    private void Put(in CacheItem item, long position, TimeSpan now)
     {
-        var now = Now;
-        lock (_gate)
+        var entry = new CacheEntry(item.Value is null ? item with { Lifetime = RemovalLifetime } : item, now) { Position = position };
+        ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(HomeOf(item.Key), item.Key, out _);
+        if (place is not null)
         {
-            RemoveAll(entry => entry.IsExpired(now));
-        }
-    }
-
-    private static int Slot(string key) => (int)(KeySpace.Hash(key) % WriteJournal.Capacity);
-
-    private bool IsCurrent(ulong round) => round == _round && round != Round.None;
-
-    private long StampOf(string key) => _entries.GetValueOrDefault(key)?.Stamp ?? 0;
-
-    private long StampOfTags(in CacheItem item) => item.Tags.Length == 0 ? 0 : item.Tags.Max(StampOf);
-
-    private long PositionOf(string key) => _entries.GetValueOrDefault(key)?.Position ?? _forgotten[Slot(key)];
-
-    /// <summary>The stamps catch a write that is under way, and came here before it reached the owner that answered.</summary>
-    private bool TryPutLocal(ulong round, in CacheItem item, long since)
-    {
-        if (HasChanged(round, item.Key, item.Tags, since) || StampOf(item.Key) > item.Stamp || (item.Tags.Length > 0 && StampOfTags(item) >= item.Stamp))
-        {
-            return false;
+            Unlink(place);
         }
 
-        Put(new CacheEntry(item, Now) { Position = PositionOf(item.Key), IsLocalCopy = true }, isRecent: true);
-        return true;
-    }
-
-    private void Put(CacheEntry entry, bool isRecent)
-    {
-        if (_entries.TryGetValue(entry.Key, out var replaced))
-        {
-            Unlink(replaced);
-        }
-
-        _entries[entry.Key] = entry;
-        Bytes += entry.Size;
-        if (isRecent)
-        {
-            _byUse.AddFirst(entry.Node);
-        }
-        else
-        {
-            _byUse.AddLast(entry.Node);
-        }
-
+        (entry.Serial, place, HighestStamp) = (place?.Serial ?? ++_serial, entry, Math.Max(HighestStamp, item.Stamp));
+        budget.Add(entry);
         foreach (var tag in entry.Tags)
         {
             (CollectionsMarshal.GetValueRefOrAddDefault(_tagged, tag, out _) ??= []).Add(entry);
         }
 
-        for (; Bytes > maxBytes; Evictions++)
+        for (; budget.Victim is { } victim; Evictions++)
         {
-            Remove(_byUse.Last!.Value);
+            Remove(victim);
         }
-    }
-
-    private int RemoveAll(Func<CacheEntry, bool> condition)
-    {
-        var removed = _byUse.Where(condition).ToList();
-        removed.ForEach(Remove);
-        return removed.Count;
     }
 
     private void Remove(CacheEntry entry)
     {
-        _entries.Remove(entry.Key);
+        HomeOf(entry.Key).Remove(entry.Key);
         Unlink(entry);
         ref var forgotten = ref _forgotten[Slot(entry.Key)];
         forgotten = Math.Max(forgotten, entry.Position);
@@ -292,8 +242,7 @@ internal sealed class EntryTable(long maxBytes, TimeProvider time)
 
     private void Unlink(CacheEntry entry)
     {
-        _byUse.Remove(entry.Node);
-        Bytes -= entry.Size;
+        budget.Remove(entry);
         foreach (var tag in entry.Tags)
         {
             if (_tagged.TryGetValue(tag, out var tagged) && tagged.Remove(entry) && tagged.Count == 0)

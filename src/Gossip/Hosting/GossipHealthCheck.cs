@@ -82,8 +82,10 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         }
     }
 
-    private HealthCheckResult ReportNoQuorum(HealthCheckContext context, string description, Dictionary<string, object> data) =>
-        history is { StaysReady: true } ? HealthCheckResult.Degraded(description, data: data) : context.Failed(description, data: data);
+    private HealthCheckResult ReportNoQuorum(HealthCheckContext context, TableStatus status, string description, Dictionary<string, object> data) =>
+        history is { StaysReady: true } || (history is { IsWebFarm: true } && status is { IsFounded: true, HasQuorum: false })
+            ? HealthCheckResult.Degraded(description, data: data)
+            : context.Failed(description, data: data);
 
     private async Task<HealthCheckResult> CheckAsync(HealthCheckContext context, NodeRuntime runtime, TableStatus? table, CancellationToken cancellationToken)
     {
@@ -106,7 +108,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
                 is { } preparing)
             {
                 var reason = $"This node cannot vote yet. {preparing.Diagnosis}";
-                return table.IsAvailable && !preparing.IsWaitingForNodes ? context.Failed(reason, data: data) : ReportNoQuorum(context, reason, data);
+                return table.IsAvailable && !preparing.IsWaitingForNodes ? context.Failed(reason, data: data) : ReportNoQuorum(context, preparing, reason, data);
             }
 
             var tableResult = await CheckQuorumAsync("The table", table).ConfigureAwait(false);
@@ -140,7 +142,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
             !status.HasQuorum && status.IsWaitingForNodes
                 && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false)
                 ? HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data)
-            : !status.HasQuorum ? ReportNoQuorum(context, $"{subject} has no quorum. {status.Diagnosis}", data)
+            : !status.HasQuorum ? ReportNoQuorum(context, status, $"{subject} has no quorum. {status.Diagnosis}", data)
             : status.MissingVoters > 0 ? HealthCheckResult.Degraded($"{subject} is missing a voter. {status.Diagnosis}", data: data)
             : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded(status.Diagnosis, data: data)
             : null;

@@ -173,7 +173,9 @@ public static class GossipServiceCollectionExtensions
         services.TryAddSingleton<IGossipLocks>(provider => provider.GetRequiredService<GossipLocks>());
         services.TryAddSingleton<IGossipStore>(provider => provider.GetRequiredService<GossipStore>());
         services.TryAddSingleton<ITableClient>(provider => new InjectedTable(provider.GetRequiredService<GossipNode>()));
-        services.TryAddSingleton(static _ => new ReadinessHistory(isStrict: false));
+        services.TryAddSingleton(static provider => new ReadinessHistory(
+            isStrict: false,
+            isWebFarm: provider.GetService<ExternalLifecycle>() is null && provider.GetServices<GossipApplicationPart>().Any(static part => part.Name == "keys")));
         services.AddHealthChecks()
             .AddCheck<GossipHealthCheck>(HealthCheckName, tags: [ReadinessTag])
             .AddCheck<GossipLivenessCheck>(LivenessCheckName, tags: [LivenessTag]);

@@ -23,7 +23,8 @@ internal static class GossipTracing
     public static bool HasListeners => Source.HasListeners();
 
     /// <summary>Starts the span of a send or request. Returns null without a listener.</summary>
-    public static Activity? StartSend(string name, int type, string? topic, ActivityKind kind) => AddTags(Source.StartActivity(name, kind), type, topic);
+    public static Activity? StartSend(string name, int type, string? topic, ActivityKind kind) =>
+        type == MessageTypeNumber.CacheStatus && kind != ActivityKind.Client ? null : AddTags(Source.StartActivity(name, kind), type, topic);
 
     /// <summary>Marks a span as failed when the outcome of its message is a failure.</summary>
     public static void SetOutcome(Activity? activity, SendOutcome outcome, string? error)
@@ -89,7 +90,7 @@ internal static class GossipTracing
 
     private static Activity? StartHandle(MessageContext context)
     {
-        if (!Source.HasListeners())
+        if (!Source.HasListeners() || context is { Type: MessageTypeNumber.CacheStatus, Verb: not MessageVerb.Request })
         {
             return null;
         }

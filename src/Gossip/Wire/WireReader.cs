@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Gossip.Primitives;
 
 namespace Gossip.Wire;
 
@@ -119,51 +118,11 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
         }
     }
 
-    public void Read(ref NodeId value)
-    {
-        if (Expect(Type == WireType.Bytes && Bytes.Length == NodeId.Size))
-        {
-            value = NodeId.Read(Bytes);
-        }
-    }
-
     public void Read(ref Guid value)
     {
         if (Expect(Bytes.Length == WireEncoding.GuidSize))
         {
             value = new Guid(Bytes, bigEndian: true);
-        }
-    }
-
-    public void Read(ref NodeInstance value)
-    {
-        var (id, generation) = (default(NodeId), 0UL);
-        var inner = new WireReader(Bytes);
-        while (inner.Next())
-        {
-            switch (inner.Field)
-            {
-                case WireEncoding.InstanceIdField:
-                    inner.Read(ref id);
-                    break;
-                case WireEncoding.InstanceGenerationField:
-                    inner.Read(ref generation);
-                    break;
-            }
-        }
-
-        if (Expect(!inner.Malformed))
-        {
-            value = new NodeInstance(id, generation);
-        }
-    }
-
-    public void Read(ref NodeEndpoint value)
-    {
-        NodeEndpoint read = default;
-        if (Expect(Type == WireType.Bytes && EndpointFormat.TryRead(Bytes, out read)))
-        {
-            value = read;
         }
     }
 
@@ -191,7 +150,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
         Expect(!value.Contains('\uFFFD', StringComparison.Ordinal));
     }
 
-    private bool Expect(bool condition)
+    public bool Expect(bool condition)
     {
         if (!condition)
         {

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
-using Gossip.Primitives;
 
 namespace Gossip.Wire;
 
@@ -94,35 +93,11 @@ internal ref struct WireWriter(Span<byte> buffer)
         }
     }
 
-    public void Id(int field, NodeId value)
-    {
-        Key(field, WireType.Bytes);
-        Varint(NodeId.Size);
-        if (Reserve(NodeId.Size, out var span))
-        {
-            value.Write(span);
-        }
-    }
-
     public void Guid(int field, Guid value)
     {
         Span<byte> bytes = stackalloc byte[WireEncoding.GuidSize];
         value.TryWriteBytes(bytes, bigEndian: true, out _);
         Bytes(field, bytes);
-    }
-
-    public void Instance(int field, NodeInstance value)
-    {
-        var mark = Begin(field);
-        Id(WireEncoding.InstanceIdField, value.Id);
-        Number(WireEncoding.InstanceGenerationField, value.Generation);
-        End(mark);
-    }
-
-    public void Endpoint(int field, in NodeEndpoint value)
-    {
-        Span<byte> bytes = stackalloc byte[EndpointFormat.MaxSize];
-        Bytes(field, bytes[..EndpointFormat.Write(value, bytes)]);
     }
 
     /// <summary>Starts a nested message and returns a mark for <see cref="End"/>.</summary>
@@ -203,7 +178,7 @@ internal ref struct WireWriter(Span<byte> buffer)
         }
     }
 
-    private bool Reserve(int size, out Span<byte> span)
+    public bool Reserve(int size, out Span<byte> span)
     {
         if (Overflowed || size > Remaining)
         {

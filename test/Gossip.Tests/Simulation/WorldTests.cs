@@ -9,6 +9,22 @@ public sealed class WorldTests
     public Task Scripts_violate_no_rule() => PlayAsync("scripts");
 
     [Fact]
+    public Task Healthy_nodes_of_the_cache_go_on_beside_a_sick_one_and_through_deployments() => PlayAsync("caches");
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Cache_serves_no_old_value_and_loses_no_entry_under_overlapping_faults() => PlayAsync($"caches 1 {LongAttribute.Size(sample: 3, whole: 30)}");
+
+    [Theory]
+    [InlineData("skipped-copy", "lost entry")]
+    [InlineData("skipped-removal", "old value")]
+    [InlineData("skipped-invalidation", "old copy")]
+    [InlineData("long-lease", "old (value|copy)")]
+    [Long(IsPatient = true)]
+    public async Task Planted_fault_of_the_cache_is_found(string bug, string rule) =>
+        Assert.Matches($"VIOLATION .*{rule}", (await WorldProcess.RunAsync($"caches 1 5 {bug}")).Output);
+
+    [Fact]
     [Long(IsPatient = true)]
     public Task Scripts_of_listed_pods_violate_no_rule_and_planted_faults_are_found() => PlayAsync("pods");
 

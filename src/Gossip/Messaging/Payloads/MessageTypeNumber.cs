@@ -5,7 +5,7 @@ namespace Gossip;
 /// <summary>The ranges of message type numbers.</summary>
 public static class MessageTypeNumber
 {
-    /// <summary>The first number for other libraries that build on this library: 64. Lower numbers are reserved. Our own packages use 120 to 125.</summary>
+    /// <summary>The first number for other libraries that build on this library: 64. Lower numbers are reserved. Our own packages use 120 to 126.</summary>
     public const int FirstLibrary = 64;
 
     /// <summary>The number of a publication whose type is not registered: 127. Do not give it to a type of your own.</summary>
@@ -19,6 +19,9 @@ public static class MessageTypeNumber
 
     /// <summary>The one reserved number whose messages are the application's: they carry its publications, and its requests to topics.</summary>
     internal const int Publication = 18;
+
+    /// <summary>The cache's nodes send each other five of these a second, so they get no spans.</summary>
+    internal const int CacheStatus = 120;
 
     /// <summary>Gets the number that stands for a name. Messages, requests and replies can use it, but topics and streams cannot.</summary>
     /// <param name="name">The name, which is case-sensitive. A type without a registration has its full name, or that of Orleans' <c>[Alias]</c>.</param>

@@ -1,0 +1,65 @@
+namespace Gossip.Caching;
+
+/// <summary>Answers the requests of the cache from this node's entries, while it has a lease.</summary>
+internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimeProvider time)
+{
+    /// <summary>What fits into the 64 KiB of an inline handler's reply.</summary>
+    private const int MaxQuickItem = 63 << 10;
+
+    /// <summary>Is called with a key or tag whose local copies must go.</summary>
+    public Action<string>? Invalidated { get; set; }
+
+    /// <exception cref="InvalidDataException">The request is malformed, and nothing has changed.</exception>
+    public MessagePayload Answer(ReadOnlySpan<byte> bytes, bool isQuick)
+    {
+        var reply = CacheRequest.TryRead(bytes, out var request) ? Answer(request) : throw CacheWire.Malformed();
+        return CacheWire.Encode(isQuick && reply.Items is [{ MaxEncodedBytes: > MaxQuickItem }] ? new(Outcome.Large, []) : reply);
+    }
+
+    public CacheReply Answer(in CacheRequest request)
+    {
+        if (keeper.Leased is not { } link || link.Table.Id != request.TableId)
+        {
+            return CacheReply.Refused;
+        }
+
+        switch (request.Operation, request.Items)
+        {
+            case (Operation.Read, [var wanted]):
+                return !TryRead(link, wanted.Key, out var found) ? CacheReply.Refused : new(Outcome.Done, found is { } item ? [item] : []);
+            case (Operation.Touch, [var used]):
+                entries.TryRead(request.TableId, used.Key, out _, out _);
+                return CacheReply.Done;
+            case (Operation.Write, _):
+                return entries.Write(request.TableId, request.Items.AsSpan());
+            case (Operation.Mark, _):
+                return CacheReply.Done with { Position = entries.Position, Stamp = entries.HighestStamp };
+            case (Operation.Fill, [var computed]):
+                return new(entries.Fill(request.TableId, computed, request.Position), []);
+            case (Operation.Invalidate, [var written]):
+                Invalidate(written.Key);
+                return CacheReply.Done;
+            case (Operation.Copy, _):
+                return entries.Copy(request.TableId, request.Partition, request.Position);
+            default:
+                throw CacheWire.Malformed();
+        }
+    }
+
+    public void Invalidate(string key) => Invalidated?.Invoke(key);
+
+    /// <summary>Reads an entry. Now and then, that also renews its sliding expiration at the other owners, so that it survives a crash of this one.</summary>
+    public bool TryRead(CacheLink link, string key, out CacheItem? item)
+    {
+        var isCurrent = entries.TryRead(link.Table.Id, key, out item, out var isTouchDue);
+        if (isTouchDue)
+        {
+            foreach (var owner in link.Table.In(link.PartitionOf(key).Writers & ~link.OwnBit))
+            {
+                _ = link.AskAsync(owner, link.About(Operation.Touch, key), time.GetTimestamp()).AsTask();
+            }
+        }
+
+        return isCurrent;
+    }
+}

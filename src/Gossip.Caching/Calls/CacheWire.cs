@@ -1,0 +1,104 @@
+using System.Collections.Immutable;
+using Gossip.Wire;
+
+namespace Gossip.Caching;
+
+internal enum Operation
+{
+    None,
+    Read,
+
+    /// <summary>Renews a sliding expiration.</summary>
+    Touch,
+    Write,
+
+    /// <summary>Asks for the owner's position and stamp, before a value is computed.</summary>
+    Mark,
+
+    /// <summary>Stores a computed value, unless its key or a tag was written after the position.</summary>
+    Fill,
+
+    /// <summary>Drops local copies.</summary>
+    Invalidate,
+
+    /// <summary>Asks for the entries of a partition that came after the position.</summary>
+    Copy,
+}
+
+internal enum Outcome
+{
+    /// <summary>The node has another table, or no lease.</summary>
+    Refused,
+    Done,
+
+    /// <summary>A write came before the computed value.</summary>
+    Outdated,
+
+    /// <summary>The value is too large for a quick reply, so the read must be repeated as an ordinary request.</summary>
+    Large,
+}
+
+[WireMessage]
+internal readonly partial record struct CacheRequest(
+    [Field(1)] Operation Operation,
+    [Field(2, IsFixed = true)] ulong TableId,
+    [Field(3)] ImmutableArray<CacheItem> Items,
+    [Field(4)] long Position = 0,
+    [Field(5, Max = PartitionTable.Size - 1)] int Partition = 0);
+
+/// <summary>A node's reply, or why there is none.</summary>
+/// <param name="Outcome">How the request ended.</param>
+/// <param name="Items">What was read or copied.</param>
+/// <param name="Position">That of a mark, or where a copy goes on. It is 0 at the end of a partition.</param>
+/// <param name="Stamp">That of a mark. For writes: the highest stamp that prevented one of them, or 0.</param>
+[WireMessage]
+internal readonly partial record struct CacheReply(
+    [Field(1)] Outcome Outcome, [Field(2)] ImmutableArray<CacheItem> Items, [Field(3)] long Position = 0, [Field(4, Max = CacheWire.Large)] long Stamp = 0)
+{
+    public static CacheReply Refused => new(Outcome.Refused, []);
+
+    public static CacheReply Done => new(Outcome.Done, []);
+
+    public Exception? Error { get; init; }
+}
+
+/// <summary>Turns the cache's messages into payloads. They are protobuf, and readers skip fields that they do not know.</summary>
+internal static class CacheWire
+{
+    /// <summary>The type of a <see cref="NodeStatus"/>. Requests of this type must find no handler, or a node of 0.3 would wait for this one.</summary>
+    public const int StatusType = 120;
+
+    /// <summary>That of requests which are answered on the thread that reads from the network.</summary>
+    public const int QuickType = 125;
+
+    /// <summary>That of requests with large replies.</summary>
+    public const int BulkType = 126;
+
+    /// <summary>Leaves room to add times and to count up.</summary>
+    public const long Large = long.MaxValue / 2;
+
+    private const int HeaderBytes = 40;
+
+    public static MessagePayload Encode(NodeStatus status) => MessagePayload.FromBytes(WireEncoding.Encode(status, NodeStatus.Write));
+
+    public static MessagePayload Encode(in CacheRequest request) => Encode(request, request.Items, CacheRequest.Write);
+
+    public static MessagePayload Encode(in CacheReply reply) => Encode(reply, reply.Items, CacheReply.Write);
+
+    public static InvalidDataException Malformed() =>
+        new($"This is no message of the cache. Another library may also use the message types {StatusType}, {QuickType} and {BulkType}.");
+
+    private static MessagePayload Encode<T>(T message, ImmutableArray<CacheItem> items, WireBody<T> write)
+    {
+        var size = HeaderBytes;
+        foreach (ref readonly var item in items.AsSpan())
+        {
+            size += item.MaxEncodedBytes;
+        }
+
+        var bytes = GC.AllocateUninitializedArray<byte>(size);
+        var writer = new WireWriter(bytes);
+        write(ref writer, message);
+        return MessagePayload.FromBytes(bytes.AsMemory(0, writer.Position));
+    }
+}

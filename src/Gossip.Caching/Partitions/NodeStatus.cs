@@ -1,0 +1,75 @@
+using Gossip.Wire;
+
+namespace Gossip.Caching;
+
+/// <summary>All that a node tells another one, at each beat and at each change. A later status replaces all earlier ones, so none needs to be repeated.</summary>
+[WireMessage]
+internal sealed partial record NodeStatus
+{
+    /// <summary>The hash of the application's name.</summary>
+    [Field(1)]
+    public ulong Application { get; init; }
+
+    /// <summary>The id of the seat that the sender has or asks for.</summary>
+    [Field(2, IsFixed = true)]
+    public ulong SeatId { get; init; }
+
+    /// <summary>The sender's clock. It rises with each status.</summary>
+    [Field(3, Max = CacheWire.Large)]
+    public TimeSpan Sent { get; init; }
+
+    /// <summary>The latest <see cref="Sent"/> that the sender has from the receiver.</summary>
+    [Field(4, Max = CacheWire.Large)]
+    public TimeSpan Echo { get; init; }
+
+    /// <summary>Whether the sender promises to leave the receiver its seat for a lease from <see cref="Echo"/> on.</summary>
+    [Field(5)]
+    public bool Grants { get; init; }
+
+    [Field(6, IsFixed = true)]
+    public ulong TableId { get; init; }
+
+    /// <summary>The sender's table, unless the receiver is known to have it.</summary>
+    [Field(7)]
+    public PartitionTable? Table { get; init; }
+
+    /// <summary>The highest ballot for the next table that the sender knows.</summary>
+    [Field(8, Max = CacheWire.Large)]
+    public long Promised { get; init; }
+
+    [Field(9)]
+    public Proposal? Proposed { get; init; }
+
+    [Field(10)]
+    public Proposal? Accepted { get; init; }
+
+    /// <summary>The seats of its table that the sender finds slow or silent.</summary>
+    [Field(11)]
+    public ulong Suspects { get; init; }
+
+    [Field(12)]
+    public bool HasLease { get; init; }
+
+    /// <summary>Whether the sender has copied all partitions that its table gives it.</summary>
+    [Field(13)]
+    public bool IsFilled { get; init; }
+
+    [Field(14)]
+    public bool IsStopping { get; init; }
+
+    /// <summary>Whether the sender has lately lost a seat, and wants none yet.</summary>
+    [Field(15)]
+    public bool IsResting { get; init; }
+
+    [Field(16, Max = GossipCacheOptions.MaxCopies)]
+    public int Copies { get; init; }
+
+    /// <summary>Grows with the writes of the sender's cache. Of two caches that meet, the heavier stays.</summary>
+    [Field(17, Max = CacheWire.Large)]
+    public long Weight { get; init; }
+
+    private bool IsWellFormed() => Table is null || Table.Id == TableId;
+}
+
+[WireMessage]
+internal sealed partial record Proposal([Field(1, Max = CacheWire.Large)] long Ballot, [Field(2)] PartitionTable Table);

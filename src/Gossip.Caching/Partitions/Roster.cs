@@ -1,0 +1,290 @@
+namespace Gossip.Caching;
+
+/// <summary>Why a node gave up its seat, and with it its entries.</summary>
+internal enum SeatEnd
+{
+    HandedOver,
+
+    /// <summary>The others found it slow or silent.</summary>
+    Expelled,
+
+    /// <summary>It met a cache with more writes.</summary>
+    Merged,
+
+    /// <summary>It found no quorum.</summary>
+    Abandoned,
+}
+
+/// <summary>
+/// One node's part in the cache: its table, its seat and its lease. A node without a seat is a guest, which keeps nothing and calls the owners. A state
+/// machine without tasks or clocks, and not thread-safe: call <see cref="Begin"/>, tell it what has happened, and send what <see cref="End"/> returns.
+/// </summary>
+internal sealed class Roster(NodeInstance self, ulong application, int copies)
+{
+    private static readonly TimeSpan FirstRest = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<NodeInstance, Peer> _peers = [];
+    private readonly Placement _placement = new();
+    private ulong _seatId = KeySpace.Hash($"{self.Id}{self.Generation}");
+    private TableVote? _vote;
+    private NodeStatus? _told;
+    private TimeSpan _now, _sentAt, _beatAt, _restEnd, _rest;
+    private ulong _filledTable;
+    private long _weight;
+    private bool _isStopping, _isAlone;
+
+    /// <summary>Null until this node has accepted a table without its seat. Then, whether it still had its lease.</summary>
+    private bool? _wasInTime;
+
+    public NodeInstance Self => self;
+
+    public PartitionTable? Table { get; private set; }
+
+    public Seat? Seat => _vote?.Council.Own;
+
+    public TimeSpan LeaseEnd { get; private set; }
+
+    /// <summary>Counts the times that the cache may have gone on without this node. A write must not outlive one.</summary>
+    public long Lapses { get; private set; }
+
+    public SeatEnd? LastSeatEnd { get; private set; }
+
+    /// <summary>The beats since this node last had a lease, or as a guest heard from a node with one.</summary>
+    public int UnservedBeats { get; private set; }
+
+    public IEnumerable<Peer> Peers => _peers.Values;
+
+    /// <summary>Whether another node could take this one's entries.</summary>
+    public bool HasHeir => Peers.Any(static peer => peer is { Presence: Presence.Present, QuietBeats: < CacheTiming.LostBeats, Status.IsStopping: false });
+
+    private bool HasLease => _now < LeaseEnd;
+
+    /// <summary>Sets the clock, which must begin above <see cref="CacheTiming.Lost"/>, because zero stands for never.</summary>
+    public void Begin(TimeSpan now)
+    {
+        _now = now;
+        if (_told is not null && now - _sentAt >= CacheTiming.Lease)
+        {
+            Lapses += Seat is null && Table is not null && now - _sentAt >= CacheTiming.Lost ? 1 : 0;
+            _told = null;
+            foreach (var peer in Peers)
+            {
+                peer.PausedUntil = now;
+            }
+        }
+    }
+
+    /// <summary>Takes gossip's view.</summary>
+    /// <param name="announced">The other members that announce this cache.</param>
+    /// <param name="presenceOf">Tells the state of any node.</param>
+    /// <param name="isAlone">Whether there is no other member, whose announcement could still be under way.</param>
+    public void OnMembers(IEnumerable<NodeInstance> announced, Func<NodeInstance, Presence> presenceOf, bool isAlone)
+    {
+        _isAlone = isAlone;
+        foreach (var peer in announced.Union(_peers.Keys).ToList().Select(PeerOf))
+        {
+            peer.OnPresence(_now, presenceOf(peer.Node));
+            if (peer.Presence != Presence.Present && !peer.IsHeard && Table?.Seats.Any(seat => seat.Node == peer.Node) != true)
+            {
+                _peers.Remove(peer.Node);
+            }
+        }
+    }
+
+    /// <summary>Takes a beat, with the number of this node's writes since the last one.</summary>
+    public void OnBeat(long writes)
+    {
+        foreach (var peer in Peers)
+        {
+            peer.OnBeat(_now, _now - _beatAt > CacheTiming.Beat ? _now - _beatAt : CacheTiming.Beat);
+        }
+
+        _vote?.OnBeat();
+        (_beatAt, _told, _weight) = (_now, null, _weight + writes);
+        UnservedBeats = Math.Min(UnservedBeats + 1, CacheTiming.HopelessBeats);
+    }
+
+    public void OnStatus(NodeInstance from, NodeStatus status)
+    {
+        if (from == self || status.Application != application || status.Echo > _sentAt || (PeerOf(from) is var peer && status.Sent <= peer.Status.Sent))
+        {
+            return;
+        }
+
+        _told = peer.IsHeard || peer.HasEnded ? _told : null;
+        peer.OnStatus(_now, status, Table);
+        if (status.TableId == Table?.Id)
+        {
+            _weight = Math.Max(_weight, status.Weight);
+        }
+        else if (Seat is not null && peer.Table is { } theirs)
+        {
+            Compare(Table!, theirs, peer);
+        }
+    }
+
+    public void OnFilled(ulong tableId) => _filledTable = tableId;
+
+    /// <summary>Hands the entries over. The node then goes on as a guest.</summary>
+    public void Retire() => _isStopping = true;
+
+    /// <summary>Acts on what has happened. Apply the new table and lease before you send the statuses.</summary>
+    public List<(NodeInstance To, NodeStatus Status)> End()
+    {
+        for (var isChanged = true; isChanged;)
+        {
+            var before = Table;
+            if (_vote is { } vote)
+            {
+                Sit(vote);
+            }
+            else
+            {
+                Follow();
+            }
+
+            isChanged = !ReferenceEquals(before, Table);
+        }
+
+        UnservedBeats = (Seat is null ? Peers.Any(static peer => peer is { IsHeard: true, Status.HasLease: true }) : HasLease) ? 0 : UnservedBeats;
+        if (Describe() is var own && own == _told)
+        {
+            return [];
+        }
+
+        (_told, _sentAt) = (own, _now > _sentAt ? _now : _sentAt + TimeSpan.FromTicks(1));
+        return [.. Peers.Where(static peer => !peer.HasEnded).Select(peer => (peer.Node, Address(own, peer)))];
+    }
+
+    private Peer PeerOf(NodeInstance node) => _peers.TryGetValue(node, out var peer) ? peer : _peers[node] = new(node);
+
+    private NodeStatus Describe() => new()
+    {
+        Application = application,
+        SeatId = _seatId,
+        TableId = Table?.Id ?? 0,
+        Promised = _vote?.Promised ?? 0,
+        Proposed = _vote?.Proposed,
+        Accepted = _vote?.Accepted,
+        Suspects = _vote?.Council.Others(static peer => peer.IsSuspect) ?? 0,
+        HasLease = HasLease,
+        IsFilled = _filledTable == Table?.Id,
+        IsStopping = _isStopping,
+        IsResting = _now < _restEnd,
+        Copies = copies,
+    };
+
+    private NodeStatus Address(NodeStatus own, Peer peer)
+    {
+        var grants = _vote?.MayGrant(peer.Status.SeatId) == true;
+        peer.GrantedAt = grants && peer.HeardAt > peer.GrantedAt ? peer.HeardAt : peer.GrantedAt;
+        return own with { Sent = _sentAt, Echo = peer.Status.Sent, Grants = grants, Weight = _weight, Table = peer.Status.TableId == own.TableId ? null : Table };
+    }
+
+    /// <summary>Decides what another table means for this seat. Weights only grow, so two nodes never both yield to each other.</summary>
+    private void Compare(PartitionTable ours, PartitionTable theirs, Peer peer)
+    {
+        var (isLater, isMate) = (theirs.Origin == ours.Origin && theirs.Number >= ours.Number, ours.Seats.Any(seat => seat.Node == peer.Node));
+        var isServing = peer.Status.HasLease && _now - peer.Status.Echo < CacheTiming.Lease;
+        if (isLater && theirs.Number > ours.Number && theirs.Has(_seatId))
+        {
+            Install(theirs);
+        }
+        else if (isLater && ((isMate && !theirs.Has(_seatId)) || (isServing && UnservedBeats >= CacheTiming.SilentBeats)))
+        {
+            Resign(SeatEnd.Expelled, theirs);
+        }
+        else if (isServing && !ours.Has(peer.Status.SeatId) && !theirs.Has(_seatId) && (theirs.Origin != ours.Origin || theirs.Ties > 0)
+            && (peer.Status.Weight, theirs.Origin, theirs.Seats[0].Id).CompareTo((_weight, ours.Origin, ours.Seats[0].Id)) > 0)
+        {
+            Resign(HasLease ? SeatEnd.Merged : SeatEnd.Expelled, theirs);
+        }
+    }
+
+    private void Sit(TableVote vote)
+    {
+        var council = vote.Council;
+        if (vote.Accepted is null && council.FindLeaseEnd() is var end && end > LeaseEnd)
+        {
+            LeaseEnd = end;
+        }
+
+        var chosen = vote.Step(_now, () => _placement.Plan(council, Describe(), Peers));
+        if (vote.Accepted?.Table.Has(_seatId) == false)
+        {
+            (_wasInTime, LeaseEnd) = (_wasInTime ?? HasLease, default);
+        }
+
+        if (chosen?.Has(_seatId) == true)
+        {
+            Install(chosen);
+        }
+        else if (chosen is not null)
+        {
+            Resign(SeatEnd.Expelled, chosen);
+        }
+        else if (!HasLease && (council.IsHopeless || (UnservedBeats == CacheTiming.HopelessBeats
+            && !council.IsMajority(council.Own.Bit | (council.Saying(static _ => true) & council.Others(static peer => peer.IsHeard))))))
+        {
+            Resign(SeatEnd.Abandoned, next: null);
+        }
+    }
+
+    /// <summary>A guest takes the latest table of the cache that will stay. If there is none, the guest with the lowest id begins one.</summary>
+    private void Follow()
+    {
+        var (seated, isHopeless) = (Peers.Where(static peer => peer is { IsHeard: true, IsSeated: true }).ToList(), UnservedBeats == CacheTiming.HopelessBeats);
+        if (seated.MaxBy(static peer => (peer.Status.HasLease, peer.Status.Weight, peer.Table!.Origin)) is { } best)
+        {
+            var latest = seated.Select(static peer => peer.Table!).Prepend(Table ?? best.Table!)
+                .Where(table => table.Has(best.Status.SeatId)).MaxBy(static table => table.Number)!;
+            if (latest.Id != Table?.Id)
+            {
+                // One seat must not be in two caches.
+                (_seatId, _weight) = Table is null || Table.Origin == latest.Origin ? (_seatId, _weight) : (_seatId + 1, 0);
+                Install(latest);
+            }
+        }
+        else if (Table is not null)
+        {
+            if (isHopeless || Table.Seats.All(seat => seat.Node == self || PeerOf(seat.Node) is { HasEnded: true } or { IsHeard: true, Status.TableId: 0 }))
+            {
+                (Table, _seatId, _weight) = (null, _seatId + 1, 0);
+            }
+        }
+        else if ((_isAlone || UnservedBeats >= CacheTiming.ShortBeats)
+            && Peers.All(peer => peer.IsHeard ? peer.Status.TableId == 0 && peer.Status.SeatId > _seatId : isHopeless || peer.Presence != Presence.Present))
+        {
+            Install(PartitionTable.Found(new(_seatId, self.Id, self.Generation, Slot: 0)));
+        }
+    }
+
+    private void Install(PartitionTable next)
+    {
+        // Other seats have other majorities, which know nothing of the leases that were granted so far.
+        if (Seat is null || next.Number != Table!.Number + 1 || !next.Seats.SequenceEqual(Table.Seats))
+        {
+            LeaseEnd = LeaseEnd == TimeSpan.MaxValue ? _now + CacheTiming.Lease : LeaseEnd;
+            foreach (var other in next.Seats.Where(seat => seat.Node != self))
+            {
+                PeerOf(other.Node).GrantedAt = _now;
+            }
+        }
+
+        (Table, _wasInTime, _vote) = (next, null, next.Find(_seatId) is { } own ? new(new(next, own, PeerOf)) : null);
+    }
+
+    private void Resign(SeatEnd reason, PartitionTable? next)
+    {
+        Lapses += _wasInTime == true || (reason == SeatEnd.Merged && next!.Origin != Table!.Origin) ? 0 : 1;
+        if (reason == SeatEnd.Expelled)
+        {
+            _rest = _rest == default || _now - _restEnd > 10 * LongestRest ? FirstRest : 2 * _rest < LongestRest ? 2 * _rest : LongestRest;
+            _restEnd = _now + _rest;
+        }
+
+        LastSeatEnd = _isStopping && reason == SeatEnd.Expelled ? SeatEnd.HandedOver : reason;
+        (Table, _vote, _wasInTime, LeaseEnd, _seatId, _weight) = (next, null, null, default, _seatId + 1, 0);
+    }
+}

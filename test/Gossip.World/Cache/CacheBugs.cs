@@ -1,0 +1,58 @@
+using System.Diagnostics.Metrics;
+using Gossip.Caching;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gossip.World.Cache;
+
+/// <summary>Faults to plant, which show that the checks can fail.</summary>
+internal static class CacheBugs
+{
+    public static SortedDictionary<string, Action<IServiceCollection>> All { get; } = new(StringComparer.Ordinal)
+    {
+        ["skipped-copy"] = Ignore(static request => request is { Operation: Operation.Copy, Partition: < 32 }),
+        ["skipped-removal"] = Ignore(static request => request is { Operation: Operation.Write, Items: [{ Key: [KeySpace.Distributed, ..], Value: null }] }),
+        ["skipped-invalidation"] = Ignore(static request => request.Operation == Operation.Invalidate),
+        ["long-lease"] = Replace(static node => new HaltingClock(node)),
+    };
+
+    private static Action<IServiceCollection> Ignore(Func<CacheRequest, bool> isIgnored) => Replace(node =>
+    {
+        node.Messages.UseInbound((context, next, token) =>
+            context.Type is CacheWire.QuickType or CacheWire.BulkType && CacheRequest.TryRead(context.ReadBytes().Span, out var request) && isIgnored(request)
+                ? new(CacheWire.Encode(CacheReply.Done))
+                : next(context, token));
+        return node.Time;
+    });
+
+    private static Action<IServiceCollection> Replace(Func<GossipNode, TimeProvider> prepare) => services => services.AddSingleton(provider =>
+    {
+        var (node, meter) = (provider.GetRequiredService<GossipNode>(), provider.GetRequiredService<IMeterFactory>().Create("Gossip"));
+        return new CacheNode(node, new(), application: "", long.MaxValue, meter, NullLogger.Instance, prepare(node));
+    });
+
+    /// <summary>Stands still while its node has no status from others, so a lease outlasts a cut.</summary>
+    private sealed class HaltingClock : TimeProvider
+    {
+        private readonly TimeProvider _time;
+        private long? _heardAt;
+
+        public HaltingClock(GossipNode node)
+        {
+            _time = node.Time;
+            node.Messages.UseInbound((context, next, token) =>
+            {
+                _heardAt = _time.GetTimestamp();
+                return next(context, token);
+            });
+        }
+
+        public override long TimestampFrequency => _time.TimestampFrequency;
+
+        public override long GetTimestamp() => Math.Min(_time.GetTimestamp(), _heardAt + TimestampFrequency ?? long.MaxValue);
+
+        public override DateTimeOffset GetUtcNow() => _time.GetUtcNow();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => _time.CreateTimer(callback, state, dueTime, period);
+    }
+}

@@ -1,0 +1,129 @@
+using Gossip.Caching;
+using Gossip.World.Machines;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Gossip.World.Cache;
+
+/// <summary>What a web farm's cache must live through.</summary>
+internal static class CacheStories
+{
+    /// <summary>The seconds of a call at a healthy node: within 5 s of an event, and later. A computed value alone takes up to twice 0.1 s.</summary>
+    private const double Slow = 3, Quick = 0.3;
+
+    public static SortedDictionary<string, Func<NodeWorld, Task>> All { get; } = new(StringComparer.Ordinal)
+    {
+        ["crash"] = EachOfThree(static farm => farm.CrashAsync),
+        ["pause"] = EachOfThree(static farm => farm.PauseAsync),
+        ["throttle"] = EachOfThree(static farm => farm.ThrottleAsync),
+        ["cut-off"] = EachOfThree(static farm => farm.CutOffAsync),
+        ["cut-link"] = EachOfThree(static farm => farm.CutLinkAsync),
+        ["pause-and-join"] = EachOfThree(static farm => (sick, seconds) => Task.WhenAll(farm.PauseAsync(sick, seconds), farm.AddAsync())),
+        ["deploy-behind-cut"] = On(3, Slow, static farm => Task.WhenAll(farm.CutOffAsync(farm[0], 30), RollLaterAsync(farm))),
+        ["rolling"] = On(3, Quick, static farm => farm.RollAsync()),
+        ["rolling-one"] = On(1, Quick, static farm => farm.RollAsync()),
+        ["all-at-once"] = On(3, Quick, ReplaceAllAsync),
+        ["five-to-two"] = On(5, Quick, static farm => farm.StopAsync(farm[0], farm[1], farm[2])),
+        ["two-of-three-crash"] = On(3, Slow, static farm => Task.WhenAll(new[] { farm[0], farm[1] }.Select(sick => farm.CrashAsync(sick, 5)))),
+        ["older-of-two-crashes"] = On(2, Slow, static farm => farm.CrashAsync(farm[0], 5)),
+        ["older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10)),
+        ["younger-of-two-pauses"] = On(2, Slow, static farm => farm.PauseAsync(farm[1], 10)),
+        ["two-are-split"] = On(2, 5.5, SplitAsync),
+        ["write-before-pause"] = On(3, Slow, WriteBeforePauseAsync),
+        ["majority-vanishes"] = On(3, patience: null, LoseMajorityAsync),
+    };
+
+    /// <summary>Faults and deployments that overlap. At least two instances stay healthy.</summary>
+    public static async Task PlayRandomAsync(NodeWorld world, Action<IServiceCollection>? plant = null)
+    {
+        var (farm, events) = (new Farm(world) { Plant = plant }, new List<Task>());
+        await farm.StartAsync(3 + world.Random.Next(3));
+        for (var i = 0; i < 12; i++, await world.PassAsync(world.Between(0, world.Pick(0.02, 3, 6))))
+        {
+            var (one, seconds) = (world.Pick(farm.Healthy), world.Between(0.5, world.Pick(3, 12)));
+            events.Add((farm.Healthy.Count < 3 ? 0 : world.Random.Next(7)) switch
+            {
+                0 => farm.AddAsync(),
+                1 => farm.StopAsync(one),
+                2 => farm.CrashAsync(one, seconds),
+                3 => farm.PauseAsync(one, seconds),
+                4 => farm.ThrottleAsync(one, seconds),
+                5 => farm.CutOffAsync(one, seconds),
+                _ => farm.CutLinkAsync(one, seconds),
+            });
+        }
+
+        await Task.WhenAll(events);
+        await farm.SettleAsync();
+    }
+
+    private static Func<NodeWorld, Task> On(int count, double? patience, Func<Farm, Task> story) => async world =>
+    {
+        var farm = new Farm(world);
+        await farm.StartAsync(count);
+        farm.Users.Patience = patience is { } seconds ? _ => seconds : null;
+        await story(farm);
+        await farm.SettleAsync();
+    };
+
+    private static Func<NodeWorld, Task> EachOfThree(Func<Farm, Func<NodeProcess, double, Task>> sickness) => On(3, Quick, async farm =>
+    {
+        for (var rank = 0; rank < 3; rank++)
+        {
+            var begun = farm.World.Time.Now;
+            farm.Users.Patience = start => (start - begun).TotalSeconds < 5 ? Slow : Quick;
+            await sickness(farm)(farm[rank], 10);
+            await farm.World.PassAsync(5);
+            await (farm.Running.Count > 3 ? farm.StopAsync(farm.Running[^1]) : farm.AddAsync(3 - farm.Running.Count));
+            await farm.SettleAsync();
+        }
+    });
+
+    private static async Task RollLaterAsync(Farm farm)
+    {
+        await farm.World.PassAsync(6);
+        await farm.RollAsync();
+    }
+
+    private static async Task ReplaceAllAsync(Farm farm)
+    {
+        var old = farm.Running;
+        await farm.AddAsync(3);
+        await farm.StopAsync(old);
+    }
+
+    /// <summary>Each half signs another user out. Both must stay so, and a third user must stay signed in.</summary>
+    private static async Task SplitAsync(Farm farm)
+    {
+        var (one, other, users) = (farm[0].Get<IDistributedCache>(), farm[1].Get<IDistributedCache>(), new[] { "ann", "bob", "cy" });
+        await Task.WhenAll(users.Select(user => one.SetStringAsync(user, user)));
+        await Task.WhenAll(farm.CutOffAsync(farm[0], 10), one.RemoveAsync("ann"), other.RemoveAsync("bob"));
+        await farm.World.PassAsync(8);
+        Demand(await Task.WhenAll(users.Select(user => one.GetStringAsync(user))) is [null, null, "cy"], "the halves' removals were not merged");
+    }
+
+    private static async Task WriteBeforePauseAsync(Farm farm)
+    {
+        var (sick, well) = (farm[1], farm[0].Get<IDistributedCache>());
+        var (write, pause) = (sick.Get<IDistributedCache>().SetStringAsync("ann", "signed in"), farm.PauseAsync(sick, 6));
+        await farm.World.PassAsync(2.5);
+        var waiting = sick.Get<IDistributedCache>().SetStringAsync("ann", "signed in");
+        await well.RemoveAsync("ann");
+        await Task.WhenAll(pause, write, waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Demand(await well.GetAsync("ann") is null && waiting.Exception?.InnerException is GossipCacheException, "a write has outlived the lease");
+    }
+
+    /// <summary>Two hosts vanish, which the third cannot tell from its own isolation.</summary>
+    private static async Task LoseMajorityAsync(Farm farm)
+    {
+        var (last, lost) = (farm[2].Get<CacheNode>().Keeper, new[] { farm[0], farm[1] });
+        var cuts = Task.WhenAll(lost.Select(process => farm.CutOffAsync(process, 65)));
+        await Task.WhenAll(lost.Select(process => farm.CrashAsync(process, 10)));
+        Demand(last.Term == 0 && CacheHealth.Of(last).Status == HealthStatus.Unhealthy, "a minority serves, or is ready");
+        await cuts;
+        Demand(CacheHealth.Of(last).Status == HealthStatus.Healthy, "the last node does not begin anew");
+    }
+
+    private static void Demand(bool condition, string fault) => _ = condition ? 0 : throw new ViolationException("cache", fault);
+}

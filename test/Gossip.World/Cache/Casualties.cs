@@ -1,0 +1,49 @@
+using Gossip.Caching;
+using Gossip.World.Machines;
+
+namespace Gossip.World.Cache;
+
+/// <summary>Knows which nodes the faults have struck, and so where the cache's promises end: with all copies, with the majority, or in an even split.</summary>
+internal sealed class Casualties(NodeWorld world)
+{
+    /// <summary>How long a node may still lose its seat after its fault, and how long two halves need to meet.</summary>
+    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<NodeProcess, TimeSpan> _strickenUntil = [];
+    private readonly TimeSpan[] _lostAt = new TimeSpan[PartitionTable.Size];
+    private TimeSpan _cutUntil, _splitUntil;
+    private long _tiesBeforeCut;
+
+    private IEnumerable<PartitionTable> Tables => world.Processes.Where(static process => process.IsRunning)
+        .Select(static process => process.Get<CacheNode>().Keeper.Link?.Table).OfType<PartitionTable>().DistinctBy(static table => table.Id);
+
+    public void Strike(NodeProcess process, double seconds, bool isCut = false)
+    {
+        var end = world.Time.Now + TimeSpan.FromSeconds(seconds) + Aftermath;
+        _strickenUntil[process] = end;
+        _cutUntil = isCut && end > _cutUntil ? end : _cutUntil;
+        Observe();
+    }
+
+    public bool IsStricken(NodeProcess process, TimeSpan since) => process.HasCrashed || _strickenUntil.GetValueOrDefault(process) >= since;
+
+    public bool WasSplit(TimeSpan since) => _splitUntil >= since;
+
+    public bool MayHaveLost(string key, TimeSpan since) => WasSplit(since) || _lostAt[KeySpace.PartitionOf(KeySpace.Key(KeySpace.Distributed, key))] >= since;
+
+    public void Observe()
+    {
+        var now = world.Time.Now;
+        var stricken = _strickenUntil.Keys.Where(process => IsStricken(process, now)).ToDictionary(static process => process.Node.Instance);
+        foreach (var table in Tables)
+        {
+            (_tiesBeforeCut, _splitUntil) = now > _cutUntil ? (table.Ties, _splitUntil) : (_tiesBeforeCut, table.Ties > _tiesBeforeCut ? _cutUntil : _splitUntil);
+            var seats = table.Where(seat => stricken.ContainsKey(seat.Node));
+            var isOutvoted = 2 * PartitionTable.CountOf(seats) > table.Seats.Length && table.In(seats).Any(seat => !stricken[seat.Node].HasCrashed);
+            for (var i = 0; seats != 0 && i < _lostAt.Length; i++)
+            {
+                _lostAt[i] = isOutvoted || (table.Partitions[i].Readers is not 0 and var readers && (readers & ~seats) == 0) ? now : _lostAt[i];
+            }
+        }
+    }
+}

@@ -1,0 +1,140 @@
+using Gossip.Caching;
+using Gossip.World.Deployments;
+using Gossip.World.Machines;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.World.Cache;
+
+/// <summary>Instances with a key and a cache, without voters or disks, and what happens to them. Each new instance has a new address.</summary>
+internal sealed class Farm
+{
+    private const int Machines = 60;
+
+    private readonly Casualties _casualties;
+    private readonly Faults _faults;
+    private readonly string _key;
+
+    public Farm(NodeWorld world)
+    {
+        (World, _faults, _casualties) = (world, new(world), new(world));
+        (Users, _key) = (new(world, _casualties), Convert.ToBase64String([.. world.Random.NextGuid().ToByteArray(), .. world.Random.NextGuid().ToByteArray()]));
+    }
+
+    public NodeWorld World { get; }
+
+    public CacheUsers Users { get; }
+
+    /// <summary>Changes the services of each new instance.</summary>
+    public Action<IServiceCollection>? Plant { get; init; }
+
+    public List<NodeProcess> Running => World.Processes.FindAll(static process => process.IsRunning);
+
+    public List<NodeProcess> Healthy => Running.FindAll(process => !_casualties.IsStricken(process, World.Time.Now));
+
+    /// <summary>Gets an instance by the age of its seat. The first is the coordinator.</summary>
+    public NodeProcess this[int rank] => Running.Single(process => process.Node.Instance == KeeperOf(Running[0]).Link!.Table.Seats[rank].Node);
+
+    public async Task StartAsync(int count)
+    {
+        await LaunchAsync(count);
+        await SettleAsync();
+        await Users.FillAsync(Running[0]);
+        Running.ForEach(process => World.Watch(Users.RunAsync(process)));
+        World.Watch(ObserveAsync());
+        await World.PassAsync(World.Between(1, 2));
+    }
+
+    public async Task AddAsync(int count = 1) => (await LaunchAsync(count)).ForEach(process => World.Watch(Users.RunAsync(process)));
+
+    public Task StopAsync(params IReadOnlyList<NodeProcess> processes)
+    {
+        World.Note($"{string.Join(", ", processes)} stop");
+        return Task.WhenAll(processes.Select(static process => process.StopAsync()));
+    }
+
+    public async Task RollAsync()
+    {
+        foreach (var old in Healthy)
+        {
+            await AddAsync();
+            await StopAsync(old);
+        }
+    }
+
+    public Task CrashAsync(NodeProcess process, double seconds)
+    {
+        _casualties.Strike(process, seconds);
+        _faults.Crash(process);
+        return World.PassAsync(seconds);
+    }
+
+    public Task PauseAsync(NodeProcess process, double seconds)
+    {
+        _casualties.Strike(process, seconds);
+        return _faults.PauseAsync(process, seconds);
+    }
+
+    /// <summary>Lets a process run a tenth of the time.</summary>
+    public async Task ThrottleAsync(NodeProcess process, double seconds)
+    {
+        for (var end = World.Time.Now.TotalSeconds + seconds; World.Time.Now.TotalSeconds < end; await World.PassAsync(0.1))
+        {
+            await PauseAsync(process, 0.9);
+        }
+    }
+
+    public Task CutOffAsync(NodeProcess process, double seconds)
+    {
+        _casualties.Strike(process, seconds, isCut: true);
+        return _faults.CutAsync([process.Machine], [.. Enumerable.Range(1, Machines).Except([process.Machine])], seconds);
+    }
+
+    /// <summary>Both ends count as healthy.</summary>
+    public Task CutLinkAsync(NodeProcess process, double seconds) =>
+        _faults.CutAsync([process.Machine], [World.Pick(Running.FindAll(other => other != process)).Machine], seconds);
+
+    /// <summary>Demands that all instances get a seat, and each partition its two copies, and reads all entries.</summary>
+    public async Task SettleAsync()
+    {
+        if (!await World.UntilAsync(150, () => Running is var all && all.TrueForAll(process => KeeperOf(process).Leased?.Table is { } table
+            && table.Seats.Length == all.Count && table.Id == KeeperOf(all[0]).Link?.Table.Id
+            && table.Partitions.All(partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(2, all.Count)))))
+        {
+            throw new ViolationException("progress", string.Join("; ", Running.Select(static process => $"{process}: {CacheHealth.Of(KeeperOf(process)).Description}")));
+        }
+
+        await Users.ReadAllAsync(Running[^1]);
+        World.Result = $"{Users.Reads} reads, longest wait {Users.LongestWait:F2} s";
+    }
+
+    private static SeatKeeper KeeperOf(NodeProcess process) => process.Get<CacheNode>().Keeper;
+
+    private async Task<List<NodeProcess>> LaunchAsync(int count)
+    {
+        World.Note($"{count} start");
+        var added = Enumerable.Range(World.Processes.Count + 1, count).Select(machine => new NodeProcess(World, machine, disk: null, Configure, Add)).ToList();
+        await World.UntilAsync(30, () => added.TrueForAll(static process => process.RunningSince is not null));
+        return added;
+
+        void Add(IServiceCollection services)
+        {
+            services.AddGossipCache();
+            Plant?.Invoke(services);
+        }
+    }
+
+    private void Configure(GossipOptions options)
+    {
+        options.EncryptionKeys.Add(_key);
+        options.SeedProviders.Add(SeedProvider.From(_ =>
+            new([.. World.Processes.Where(static process => !process.Ended.IsCompleted).Select(process => $"{World.Network.AddressOf(process.Machine)}")])));
+    }
+
+    private async Task ObserveAsync()
+    {
+        for (; !World.IsOver; await World.PassAsync(0.05))
+        {
+            _casualties.Observe();
+        }
+    }
+}
