@@ -41,6 +41,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>Whether a cut refuses dials, as a firewall can.</summary>
     public bool Rejects { get; set; }
 
+    /// <summary>Whether the bytes behind a healed cut wait for TCP's next retransmission. Otherwise they arrive at once.</summary>
+    public bool BacksOff { get; set; }
+
     public NodeEndpoint AddressOf(int machine) => IsLaptop
         ? NodeEndpoint.From(IPAddress.Loopback, (ushort)(GossipAddress.DefaultPort + machine - 1))
         : NodeEndpoint.FromIpv4(FirstAddress + (uint)machine, GossipAddress.DefaultPort);
@@ -73,8 +76,12 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     public void Wall(int from, int to)
     {
         _walls.Add((from, to));
-        _lines.FindAll(line => (line.Near.Owner.Machine, line.Far.Owner.Machine) == (from, to)).ForEach(static line => line.Break());
+        Break(from, to);
     }
+
+    /// <summary>Breaks the connections that one machine has dialled to another.</summary>
+    public void Break(int from, int to) =>
+        _lines.FindAll(line => (line.Near.Owner.Machine, line.Far.Owner.Machine) == (from, to)).ForEach(static line => line.Break());
 
     public void Heal(int from, int to)
     {

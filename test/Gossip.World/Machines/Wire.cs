@@ -13,6 +13,9 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
 
     private static readonly TimeSpan EffortOfPiece = TimeSpan.FromMicroseconds(40);
 
+    /// <summary>The limits of the interval at which Linux retransmits. It doubles with each loss.</summary>
+    private static readonly (TimeSpan First, TimeSpan Longest) Backoff = (TimeSpan.FromMilliseconds(200), TimeSpan.FromMinutes(2));
+
     private readonly Queue<byte[]> _arrived = new();
     private readonly Queue<byte[]> _stuck = new(); // behind a cut
     private TaskCompletionSource _change = New();
@@ -23,6 +26,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     private bool _isBroken;
     private bool _isEnding;
     private bool _isAbandoned;
+    private bool _isBackingOff;
 
     public bool IsStuck => _stuck.Count > 0;
 
@@ -105,7 +109,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     /// <summary>Delivers the bytes that a cut delayed.</summary>
     public void Release()
     {
-        while (!network.IsCut(from, to) && _stuck.TryDequeue(out var part))
+        while (!_isBackingOff && !network.IsCut(from, to) && _stuck.TryDequeue(out var part))
         {
             Take(part);
         }
@@ -131,10 +135,25 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
         {
             network.Counts.Count(Happening.Stuck);
             _stuck.Enqueue(part);
+            RetransmitAfter(Backoff.First);
             return;
         }
 
         Take(part);
+    }
+
+    private void RetransmitAfter(TimeSpan interval)
+    {
+        if (network.BacksOff && IsStuck && !_isBackingOff)
+        {
+            _isBackingOff = true;
+            network.Time.After(interval, () =>
+            {
+                _isBackingOff = false;
+                Release();
+                RetransmitAfter(interval * 2 < Backoff.Longest ? interval * 2 : Backoff.Longest);
+            });
+        }
     }
 
     private void Take(byte[] part)
