@@ -19,6 +19,9 @@ internal enum SystemName
     GossipFull,
     Nats,
     Redis,
+
+    /// <summary>A server with a replica, for which each write waits.</summary>
+    RedisWithReplica,
     Etcd,
 }
 
@@ -76,10 +79,11 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
 
     public static Row[] Farm { get; } =
     [
-        new("cache, read 1 KiB, one at a time", Work.CacheGet, 1, SystemName.Redis, 0.8),
-        new("cache, read 1 KiB, 64 at a time", Work.CacheGet, 64, SystemName.Redis, 0.8),
-        new("cache, write 1 KiB, one at a time", Work.CacheSet, 1, SystemName.Redis, 0.8),
-        new("cache, write 1 KiB, 64 at a time", Work.CacheSet, 64, SystemName.Redis, 0.8),
+        new("cache, read 1 KiB, one at a time", Work.CacheGet, 1, SystemName.Redis, 1.5),
+        new("cache, read 1 KiB, 64 at a time", Work.CacheGet, 64, SystemName.Redis, 1.5),
+        new("cache, write 1 KiB, one at a time", Work.CacheSet, 1, SystemName.Redis, 0),
+        new("cache, write 1 KiB, one at a time, beside `WAIT 1`", Work.CacheSet, 1, SystemName.RedisWithReplica, 0.8),
+        new("cache, write 1 KiB, 64 at a time", Work.CacheSet, 64, SystemName.Redis, 1),
         new("`HybridCache.RemoveAsync`, one at a time", Work.HybridRemove, 1, SystemName.Redis, 0),
         new("SignalR, to a group of 1000 connections", Work.ToGroup, 1, SystemName.Redis, 0.8),
         new("SignalR, to one user, each awaited", Work.ToUser, 1, SystemName.Redis, 0.8),

@@ -10,7 +10,8 @@ internal static class Servers
     public static IEnumerable<string[]> Of(SystemName system, int[] ports, string home) => system switch
     {
         SystemName.Nats => [["nats-server", "-a", "127.0.0.1", "-p", $"{ports[0]}"]],
-        SystemName.Redis => [["redis-server", "--bind", "127.0.0.1", "--port", $"{ports[0]}", "--dir", home]],
+        SystemName.Redis => [Redis(ports[0], home)],
+        SystemName.RedisWithReplica => [Redis(ports[0], home), [.. Redis(ports[1], home), "--dbfilename", "replica.rdb", "--replicaof", "127.0.0.1", $"{ports[0]}"]],
         SystemName.Etcd => Enumerable.Range(0, 3).Select(i => new[]
         {
             "etcd", $"--name=e{i}", $"--data-dir={Path.Combine(home, $"e{i}")}",
@@ -26,7 +27,7 @@ internal static class Servers
     /// <summary>Waits until the system's server, if it has one, accepts connections.</summary>
     public static async Task WaitAsync(SystemName system, int port, CancellationToken token)
     {
-        while (system is SystemName.Nats or SystemName.Redis or SystemName.Etcd)
+        while (system is SystemName.Nats or SystemName.Redis or SystemName.RedisWithReplica or SystemName.Etcd)
         {
             using var client = new TcpClient();
             try
@@ -40,4 +41,6 @@ internal static class Servers
             }
         }
     }
+
+    private static string[] Redis(int port, string home) => ["redis-server", "--bind", "127.0.0.1", "--port", $"{port}", "--dir", home];
 }

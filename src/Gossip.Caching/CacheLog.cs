@@ -12,7 +12,7 @@ internal static partial class CacheLog
             logger.LostSeat(dropped, end switch
             {
                 SeatEnd.Expelled => "the other nodes found it slow or silent. It uses their entries until it is quick again",
-                SeatEnd.Merged => "it was cut off from other nodes, whose cache has had more writes. It uses theirs now",
+                SeatEnd.Merged => "it was cut off from other nodes, whose cache has more nodes or more writes. It uses theirs now",
                 _ => "it has lost the majority of the cache's nodes, which may have newer values",
             });
         }
@@ -43,7 +43,7 @@ internal static partial class CacheLog
     [LoggerMessage(912, LogLevel.Warning, "{Node} runs version 0.3, and keeps a cache of its own. It shares no sessions or removals with this node. Upgrade it.")]
     public static partial void OldCache(this ILogger logger, string node);
 
-    [LoggerMessage(913, LogLevel.Warning, "The cache was split in half, and this node could not remove all keys that it wrote meanwhile from the other half. "
+    [LoggerMessage(913, LogLevel.Warning, "The cache was split, and this node could not remove all keys that it wrote meanwhile from the other side. "
         + "Older values may be back until they expire. Run an odd number of nodes.")]
     public static partial void NotReconciled(this ILogger logger, Exception? error);
 

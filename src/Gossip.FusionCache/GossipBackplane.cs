@@ -6,12 +6,14 @@ namespace Gossip.Fusion;
 /// <summary>The backplane of one cache.</summary>
 internal sealed class GossipBackplane(NotificationBus bus) : IFusionCacheBackplane
 {
-    private string _channel = "";
+    /// <summary>FusionCache may subscribe in the background, and publish before that.</summary>
+    private readonly TaskCompletionSource<string> _channel = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public void Subscribe(BackplaneSubscriptionOptions options)
     {
-        _channel = bus.Application is null ? options.ChannelName ?? "" : $"{bus.Application}/{options.ChannelName}";
-        bus.Subscribe(this, _channel, bytes =>
+        var channel = bus.Application is null ? options.ChannelName ?? "" : $"{bus.Application}/{options.ChannelName}";
+        _channel.TrySetResult(channel);
+        bus.Subscribe(this, channel, bytes =>
         {
             var message = BackplaneMessage.FromByteArray(bytes);
             if (options.IncomingMessageHandlerAsync is { } receiveAsync)
@@ -38,8 +40,8 @@ internal sealed class GossipBackplane(NotificationBus bus) : IFusionCacheBackpla
         return ValueTask.CompletedTask;
     }
 
-    public ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
-        new(bus.PublishAsync(_channel, BackplaneMessage.ToByteArray(message), token));
+    public async ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
+        await bus.PublishAsync(await _channel.Task.WaitAsync(token).ConfigureAwait(false), BackplaneMessage.ToByteArray(message), token).ConfigureAwait(false);
 
     public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
         PublishAsync(message, options, token).AsTask().GetAwaiter().GetResult();

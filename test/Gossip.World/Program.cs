@@ -1,6 +1,5 @@
 using Gossip.Simulation.Messages;
 using Gossip.World;
-using Gossip.World.Cache;
 
 FixedHashes.Demand();
 LonePool.Demand();

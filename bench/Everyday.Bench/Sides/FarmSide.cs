@@ -10,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
+using StackExchange.Redis;
 
 namespace Everyday.Bench.Sides;
 
@@ -29,6 +30,7 @@ internal sealed class FarmSide : Side
     private static readonly DistributedCacheEntryOptions Expiring = new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromHours(1) };
 
     private IHost _host = null!;
+    private IDatabase? _replicated;
 
     /// <summary>Collects for as long as the process runs.</summary>
     public MeterProvider? Meters { get; private set; }
@@ -37,9 +39,12 @@ internal sealed class FarmSide : Side
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var signalR = builder.Services.AddLogging().AddSignalR();
-        if (settings.System == SystemName.Redis)
+        if (settings.System is SystemName.Redis or SystemName.RedisWithReplica)
         {
-            builder.Services.AddStackExchangeRedisCache(options => options.Configuration = $"127.0.0.1:{settings.Ports[0]}").AddHybridCache();
+            // WAIT covers the writes of its own connection.
+            IConnectionMultiplexer redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{settings.Ports[0]},asyncTimeout=30000");
+            _replicated = settings.System == SystemName.RedisWithReplica ? redis.GetDatabase() : null;
+            builder.Services.AddStackExchangeRedisCache(options => options.ConnectionMultiplexerFactory = () => Task.FromResult(redis)).AddHybridCache();
             signalR.AddStackExchangeRedis($"127.0.0.1:{settings.Ports[0]}");
         }
         else
@@ -54,6 +59,7 @@ internal sealed class FarmSide : Side
         await (_host.Services.GetService<IGossipMembers>()?.WaitForMembersAsync(settings.Ports.Length) ?? Task.CompletedTask);
         await ConnectAsync(settings);
         await Task.WhenAll(Keys.Select(key => Get<IDistributedCache>().SetAsync(key, Entry, Expiring)));
+        await (_replicated?.ExecuteAsync("WAIT", 1, 0) ?? Task.CompletedTask);
     }
 
     public override Call Prepare(Work work)
@@ -62,6 +68,8 @@ internal sealed class FarmSide : Side
         return work switch
         {
             Work.CacheGet => async turn => await cache.GetAsync(Key(turn)) is not null && Count(),
+            Work.CacheSet when _replicated is { } redis => // both commands go at once, so the wait costs the client no second round trip
+                turn => DoneAsync(Task.WhenAll(cache.SetAsync(Key(turn), Entry, Expiring), redis.ExecuteAsync("WAIT", 1, 0)), isCounted: true),
             Work.CacheSet => turn => DoneAsync(cache.SetAsync(Key(turn), Entry, Expiring), isCounted: true),
             Work.CacheFill => _ => DoneAsync(cache.SetAsync($"fill/{Interlocked.Increment(ref next)}", Entry, Expiring), isCounted: true),
             Work.HybridRemove => turn => DoneAsync(hybrid.RemoveAsync($"hybrid/{Key(turn)}").AsTask(), isCounted: true),

@@ -39,7 +39,8 @@ internal sealed class Attempts(EntryTable entries, CacheServer server)
         var result = owners == 0 ? CacheReply.Refused : (owners & link.OwnBit) == 0 ? CacheReply.Done : entries.Write(link.Table.Id, item);
         foreach (var write in writes)
         {
-            result = Combine(result, await write.WaitAsync(cancellationToken).ConfigureAwait(false));
+            var reply = await write.WaitAsync(cancellationToken).ConfigureAwait(false);
+            result = reply.Outcome == Outcome.Done && !reply.Outbid.Contains(item.Stamp) ? result : Combine(result, reply);
         }
 
         return result;

@@ -18,6 +18,7 @@ internal sealed class CacheLink
     public CacheLink(PartitionTable table, Seat? own, IGossipMessaging messages, TimeSpan timeout, TimeProvider time)
     {
         (Table, Own, All, _messages, _timeout, _time) = (table, own, table.All, messages, timeout, time);
+        Created = time.GetTimestamp();
         foreach (var seat in table.Seats)
         {
             _batchers[seat.Slot] = new(this, seat);
@@ -32,6 +33,8 @@ internal sealed class CacheLink
     public ulong OwnBit => Own?.Bit ?? 0;
 
     public ulong All { get; }
+
+    public long Created { get; }
 
     public CancellationToken Superseded => _superseded.Token;
 

@@ -35,7 +35,7 @@ internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimePro
             case (Operation.Mark, _):
                 return CacheReply.Done with { Position = entries.Position, Stamp = entries.HighestStamp };
             case (Operation.Fill, [var computed]):
-                return new(entries.Fill(request.TableId, computed, request.Position), []);
+                return new(entries.Fill(request.TableId, computed, request.Position, request.Replaces), []);
             case (Operation.Invalidate, [var written]):
                 Invalidate(written.Key);
                 return CacheReply.Done;

@@ -44,7 +44,8 @@ internal readonly partial record struct CacheRequest(
     [Field(2, IsFixed = true)] ulong TableId,
     [Field(3)] ImmutableArray<CacheItem> Items,
     [Field(4)] long Position = 0,
-    [Field(5, Max = PartitionTable.Size - 1)] int Partition = 0);
+    [Field(5, Max = PartitionTable.Size - 1)] int Partition = 0,
+    [Field(6)] bool Replaces = false);
 
 /// <summary>A node's reply, or why there is none.</summary>
 /// <param name="Outcome">How the request ended.</param>
@@ -58,6 +59,10 @@ internal readonly partial record struct CacheReply(
     public static CacheReply Refused => new(Outcome.Refused, []);
 
     public static CacheReply Done => new(Outcome.Done, []);
+
+    /// <summary>The stamps of the writes that must be repeated above <see cref="Stamp"/>.</summary>
+    [Field(5)]
+    public ImmutableArray<long> Outbid { get; init; } = [];
 
     public Exception? Error { get; init; }
 }
@@ -77,20 +82,19 @@ internal static class CacheWire
     /// <summary>Leaves room to add times and to count up.</summary>
     public const long Large = long.MaxValue / 2;
 
-    private const int HeaderBytes = 40;
+    private const int HeaderBytes = 40, StampBytes = 10;
 
     public static MessagePayload Encode(NodeStatus status) => MessagePayload.FromBytes(WireEncoding.Encode(status, NodeStatus.Write));
 
-    public static MessagePayload Encode(in CacheRequest request) => Encode(request, request.Items, CacheRequest.Write);
+    public static MessagePayload Encode(in CacheRequest request) => Encode(request, request.Items, HeaderBytes, CacheRequest.Write);
 
-    public static MessagePayload Encode(in CacheReply reply) => Encode(reply, reply.Items, CacheReply.Write);
+    public static MessagePayload Encode(in CacheReply reply) => Encode(reply, reply.Items, HeaderBytes + (reply.Outbid.Length * StampBytes), CacheReply.Write);
 
     public static InvalidDataException Malformed() =>
         new($"This is no message of the cache. Another library may also use the message types {StatusType}, {QuickType} and {BulkType}.");
 
-    private static MessagePayload Encode<T>(T message, ImmutableArray<CacheItem> items, WireBody<T> write)
+    private static MessagePayload Encode<T>(T message, ImmutableArray<CacheItem> items, int size, WireBody<T> write)
     {
-        var size = HeaderBytes;
         foreach (ref readonly var item in items.AsSpan())
         {
             size += item.MaxEncodedBytes;

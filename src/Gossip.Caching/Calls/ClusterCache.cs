@@ -14,7 +14,7 @@ internal sealed class ClusterCache(
 
     private readonly Attempts _attempts = new(entries, server);
     private volatile bool _hasStarted;
-    private long _lastStamp;
+    private long _lastStamp, _guestSuffix;
 
     /// <summary>Is called with a key or tag whose local copies must go: after the owners have its write, and before that returns.</summary>
     public Action<string>? Invalidated { get => server.Invalidated; set => server.Invalidated = value; }
@@ -48,26 +48,29 @@ internal sealed class ClusterCache(
     /// <param name="cancellationToken">Ends the wait. The write may still happen.</param>
     public async ValueTask WriteAsync(CacheItem item, bool isEverywhere, CancellationToken cancellationToken)
     {
-        item = Own(item);
+        item = Own(item) with { Stamp = 0 };
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
             await StartAsync(cancellationToken).ConfigureAwait(false);
             var (start, lapses) = (time.GetTimestamp(), keeper.Lapses);
-            for (var later = 0L; ; DemandNoLapse(lapses))
+            for (var (later, age) = (0L, TimeSpan.Zero); ; age = time.GetElapsedTime(start))
             {
+                // A write keeps its stamp while it waits for a table, so it does not overtake a later one that waits too.
                 var link = keeper.Usable;
+                item = item with { Stamp = item.Stamp > later ? item.Stamp : NextStamp(later), Age = age };
                 var reply = link is null || keeper.Lapses != lapses ? CacheReply.Refused
-                    : await _attempts.WriteAsync(link, item with { Stamp = NextStamp(link, later) }, start, cancellationToken).ConfigureAwait(false);
-
-                // Another node's clock may be ahead. A write that even the second attempt loses to was concurrent with it.
-                if (reply.Outcome == Outcome.Done && (reply.Stamp == 0 || later > 0))
+                    : await _attempts.WriteAsync(link, item, start, cancellationToken).ConfigureAwait(false);
+                if (reply.Outcome != Outcome.Done)
                 {
-                    break;
+                    await PauseAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
+                }
+                else if (later > 0 || (later = reply.Stamp) == 0)
+                {
+                    break; // a write that even the second stamp loses to was concurrent with it
                 }
 
-                later = reply.Stamp;
-                await (reply.Outcome == Outcome.Done ? Task.CompletedTask : PauseAsync(link, start, reply.Error, cancellationToken)).ConfigureAwait(false);
+                DemandNoLapse(lapses);
             }
 
             metrics.CountWrite();
@@ -93,7 +96,7 @@ internal sealed class ClusterCache(
             var owners = link.PartitionOf(key).Writers;
             var replies = await _attempts.AskEachAsync(link, owners, _ => new(Operation.Mark, link.Table.Id, []), start).ConfigureAwait(false);
             var result = replies.DefaultIfEmpty(CacheReply.Refused).Aggregate(Attempts.Combine);
-            mark = new(link, owners, Array.ConvertAll(replies, static reply => reply.Position), NextStamp(link, result.Stamp));
+            mark = new(link, owners, Array.ConvertAll(replies, static reply => reply.Position), NextStamp(result.Stamp));
             return result;
         }
     }
@@ -102,7 +105,8 @@ internal sealed class ClusterCache(
     /// <returns>Whether all owners have stored it.</returns>
     public async Task<bool> TryFillAsync(CacheItem item, Mark since, bool isEverywhere, CancellationToken cancellationToken)
     {
-        var (start, request) = (time.GetTimestamp(), new CacheRequest(Operation.Fill, since.Link.Table.Id, [Own(item) with { Stamp = since.Stamp }]));
+        var start = time.GetTimestamp();
+        var request = new CacheRequest(Operation.Fill, since.Link.Table.Id, [Own(item) with { Stamp = since.Stamp }], Replaces: isEverywhere);
         try
         {
             metrics.CountWrite();
@@ -145,6 +149,7 @@ internal sealed class ClusterCache(
             await Task.Delay(ShortestPause, time, cancellationToken).ConfigureAwait(false);
         }
 
+        _guestSuffix = PartitionTable.MaxSeats + (long)(KeySpace.Mix(keeper.Ask(static roster => roster.Self.Generation)) % (StampStep - PartitionTable.MaxSeats));
         _hasStarted = true;
     }
 
@@ -201,6 +206,7 @@ internal sealed class ClusterCache(
             throw Fail($"The cache did not reach its nodes within {timeout.TotalSeconds} s. {cause}", error);
         }
 
+        waited = tried?.Created > start ? time.GetElapsedTime(tried.Created) : waited;
         return keeper.Usable is { } link && link != tried ? Task.CompletedTask
             : Task.Delay(TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks)), time, cancellationToken);
     }
@@ -225,9 +231,9 @@ internal sealed class ClusterCache(
         return new(message, cause);
     }
 
-    private long NextStamp(CacheLink link, long after)
+    private long NextStamp(long after)
     {
-        var suffix = link.Own?.Slot ?? (PartitionTable.MaxSeats + (long)(KeySpace.Mix(node.Instance.Generation) % (StampStep - PartitionTable.MaxSeats)));
+        var suffix = keeper.Link?.Own?.Slot ?? _guestSuffix;
         while (true)
         {
             var last = Volatile.Read(ref _lastStamp);

@@ -37,6 +37,9 @@ internal sealed class CacheEntry
     /// <summary>Orders the entries by their arrival, so that a copy can go on where it stopped.</summary>
     public long Serial { get; set; }
 
+    /// <summary>A time at which its write had not yet returned. Null if it was computed.</summary>
+    public TimeSpan? WrittenAt { get; set; }
+
     public TimeSpan Used => _used;
 
     public LinkedListNode<CacheEntry> Node { get; }

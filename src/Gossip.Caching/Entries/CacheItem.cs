@@ -10,7 +10,7 @@ namespace Gossip.Caching;
 internal readonly partial record struct CacheItem([Field(1)] string Key, [Field(2)] ReadOnlyMemory<byte>? Value)
 {
     /// <summary>The most that the keys, lengths and numbers of an item's fields take, and those of one tag.</summary>
-    private const int FieldBytes = 64, TagBytes = 4;
+    private const int FieldBytes = 72, TagBytes = 4;
 
     /// <summary>The keys whose removal also removes this item.</summary>
     [Field(3)]
@@ -31,6 +31,10 @@ internal readonly partial record struct CacheItem([Field(1)] string Key, [Field(
     /// <summary>The time since the last read.</summary>
     [Field(7, Max = CacheWire.Large)]
     public TimeSpan Idle { get; init; }
+
+    /// <summary>For a write: the time since its call began. In a copy: that since <see cref="CacheEntry.WrittenAt"/>, or 0 for none.</summary>
+    [Field(8, Max = CacheWire.Large)]
+    public TimeSpan Age { get; init; }
 
     public int MaxEncodedBytes => FieldBytes + (Key.Length * sizeof(char)) + (Value?.Length ?? 0)
         + (Tags.Length == 0 ? 0 : Tags.Sum(static tag => TagBytes + (tag.Length * sizeof(char))));

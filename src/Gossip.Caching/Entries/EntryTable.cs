@@ -96,7 +96,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 return CacheReply.Refused;
             }
 
-            var (now, later) = (Now, 0L);
+            var (now, reply) = (Now, CacheReply.Done);
             foreach (ref readonly var item in items)
             {
                 if (KeySpace.IsTag(item.Key))
@@ -108,23 +108,29 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 }
                 else if (Find(item.Key) is { } existing && existing.Stamp >= item.Stamp)
                 {
-                    (existing.Position, later) = (++Position, Math.Max(later, existing.Stamp));
+                    // A write that came here after this call began may stay. An earlier one is only ahead by its clock, so this call must write again.
+                    var isSettled = existing.Stamp == item.Stamp || existing.WrittenAt > now - item.Age;
+                    reply = isSettled ? reply : reply with { Stamp = Math.Max(reply.Stamp, existing.Stamp), Outbid = reply.Outbid.Add(item.Stamp) };
+                    existing.Position = ++Position;
                     continue;
                 }
 
-                Put(item, ++Position, now);
+                Put(item, ++Position, now).WrittenAt = now;
             }
 
-            return CacheReply.Done with { Stamp = later };
+            return reply;
         }
     }
 
     /// <summary>Stores a computed value, unless its key or a tag was written after a <see cref="Position"/>.</summary>
-    public Outcome Fill(ulong tableId, in CacheItem item, long since)
+    public Outcome Fill(ulong tableId, in CacheItem item, long since, bool replaces = false)
     {
         lock (_gate)
         {
-            if (tableId != _tableId || IsWritten(item, since) || Find(item.Key)?.Stamp >= item.Stamp)
+            // A value may also have been set between the miss and the position.
+            var existing = Find(item.Key);
+            if (tableId != _tableId || PositionOf(item.Key) > since || IsTagRemoved(item, since) || existing?.Stamp >= item.Stamp
+                || (!replaces && existing is { HasValue: true, WrittenAt: not null } && !existing.IsExpired(Now)))
             {
                 return Outcome.Outdated;
             }
@@ -134,7 +140,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
         }
     }
 
-    /// <summary>Gets the next entries of a partition for its new owner. That does not count as a use.</summary>
+    /// <summary>Gets the next entries of a partition for its new owner, with the records of removals. That does not count as a use.</summary>
     public CacheReply Copy(ulong tableId, int partition, long after)
     {
         lock (_gate)
@@ -145,24 +151,26 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
             }
 
             var (now, bytes) = (Now, 0L);
-            var rest = _partitions[partition].Values.Where(entry => entry.Serial > after && entry.HasValue && !entry.IsExpired(now)).ToList();
+            var rest = _partitions[partition].Values.Where(entry => entry.Serial > after && !entry.IsExpired(now)).ToList();
             var page = rest.OrderBy(static entry => entry.Serial).TakeWhile(entry => (bytes += entry.Size) - entry.Size < CopyBytes).ToList();
             CopiesServed++;
-            return new(Outcome.Done, [.. page.Select(entry => entry.ToItem(now))], page.Count < rest.Count ? page[^1].Serial : 0);
+            var items = page.Select(entry => entry.ToItem(now) with { Age = now - entry.WrittenAt + TimeSpan.FromTicks(1) ?? default });
+            return new(Outcome.Done, [.. items], page.Count < rest.Count ? page[^1].Serial : 0);
         }
     }
 
-    /// <summary>Takes over entries from another owner. A write that has come here directly is at least as new.</summary>
-    public void TakeOver(ulong tableId, params ReadOnlySpan<CacheItem> items)
+    /// <summary>Takes over the entries that this node asked for at the timestamp <paramref name="askedAt"/>, unless it knows of later writes.</summary>
+    public void TakeOver(ulong tableId, long askedAt, params ReadOnlySpan<CacheItem> items)
     {
         lock (_gate)
         {
             var now = Now;
             foreach (ref readonly var item in tableId == _tableId ? items : [])
             {
-                if (!IsWritten(item, _tableStart) && !(Find(item.Key)?.Stamp >= item.Stamp))
+                if (Find(item.Key) is { } existing ? existing.Stamp < item.Stamp : PositionOf(item.Key) <= _tableStart)
                 {
-                    Put(item, PositionOf(item.Key), now);
+                    var kept = IsTagRemoved(item, _tableStart) ? CacheItem.Removal(item.Key) with { Stamp = item.Stamp } : item;
+                    Put(kept, PositionOf(item.Key), now).WrittenAt = item.Age == default ? null : time.GetElapsedTime(_start, askedAt) - item.Age;
                 }
             }
         }
@@ -208,9 +216,9 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
 
     private long PositionOf(string key) => Find(key)?.Position ?? _forgotten[Slot(key)];
 
-    private bool IsWritten(in CacheItem item, long since) => PositionOf(item.Key) > since || Array.Exists(item.Tags, tag => PositionOf(tag) > since);
+    private bool IsTagRemoved(in CacheItem item, long since) => item.Tags.Length > 0 && Array.Exists(item.Tags, tag => PositionOf(tag) > since);
 
-    private void Put(in CacheItem item, long position, TimeSpan now)
+    private CacheEntry Put(in CacheItem item, long position, TimeSpan now)
     {
         var entry = new CacheEntry(item.Value is null ? item with { Lifetime = RemovalLifetime } : item, now) { Position = position };
         ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(HomeOf(item.Key), item.Key, out _);
@@ -230,6 +238,8 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
         {
             Remove(victim);
         }
+
+        return entry;
     }
 
     private void Remove(CacheEntry entry)

@@ -176,8 +176,13 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
     private async ValueTask<HybridValue<T>?> ReadAsync<T>(Entry entry, KeyWatch watch, CancellationToken cancellationToken)
     {
         if (entry.Flags.HasFlag(DisableDistributedCacheRead)
-            || await cache.ReadAsync(entry.Item.Key, cancellationToken).ConfigureAwait(false) is not { } item
-            || values.LifetimeOf(item) is not { Ticks: > 0 } lifetime)
+            || await cache.ReadAsync(entry.Item.Key, cancellationToken).ConfigureAwait(false) is not { } item)
+        {
+            return null;
+        }
+
+        watch.HasFoundEntry = true;
+        if (values.LifetimeOf(item) is not { Ticks: > 0 } lifetime)
         {
             return null;
         }
@@ -190,7 +195,7 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
     private async Task FillAsync<T>(Entry entry, HybridValue<T> value, KeyWatch watch, Mark mark, CancellationToken cancellationToken)
     {
         // A value that may replace another one must also reach the local copies.
-        var isRefresh = entry.Flags.HasFlag(DisableDistributedCacheRead);
+        var isRefresh = watch.HasFoundEntry || entry.Flags.HasFlag(DisableDistributedCacheRead);
         try
         {
             var fits = CheckSize(value);

@@ -3,6 +3,9 @@ namespace Gossip.Caching;
 /// <summary>Records the invalidations that arrive while the value of a key is read, computed or written. Thread-safe.</summary>
 internal sealed class KeyWatch(string key, long term)
 {
+    /// <summary>Whether the owners had an entry. If it has expired or cannot be read, the computed value replaces it.</summary>
+    public bool HasFoundEntry { get; set; }
+
     /// <summary>Bounds the memory of a factory that never ends. Beyond it, all tags count as removed.</summary>
     private const int MaxTags = 1024;
 

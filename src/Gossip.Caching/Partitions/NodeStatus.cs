@@ -64,9 +64,17 @@ internal sealed partial record NodeStatus
     [Field(16, Max = GossipCacheOptions.MaxCopies)]
     public int Copies { get; init; }
 
-    /// <summary>Grows with the writes of the sender's cache. Of two caches that meet, the heavier stays.</summary>
+    /// <summary>Grows with the writes of the sender's cache. Of two caches with equally many seats that meet, the heavier stays.</summary>
     [Field(17, Max = CacheWire.Large)]
     public long Weight { get; init; }
+
+    /// <summary>How long work waits for the sender's thread pool.</summary>
+    [Field(18, Max = CacheWire.Large)]
+    public TimeSpan Delay { get; init; }
+
+    /// <summary>The oldest seat of a cache that has yielded to another one. All seats of its table follow.</summary>
+    [Field(19)]
+    public ulong Yielded { get; init; }
 
     private bool IsWellFormed() => Table is null || Table.Id == TableId;
 }

@@ -10,7 +10,7 @@ namespace Gossip.Caching;
 /// <param name="Id">Tells this table from all others, also from one with its number on the other side of a split.</param>
 /// <param name="Seats">The nodes that have a lease and a vote, the oldest first.</param>
 /// <param name="Partitions">The owners of each partition.</param>
-/// <param name="Ties">How often half of the seats went on without knowing what became of the other half.</param>
+/// <param name="Ties">How often seats went on that were no majority, so that the others may have gone on too.</param>
 [WireMessage]
 internal sealed partial record PartitionTable(
     [Field(1, IsFixed = true)] ulong Origin,

@@ -78,10 +78,10 @@ internal sealed class Peer(NodeInstance node)
         (Status, HeardAt, QuietBeats) = (status, now, 0);
     }
 
-    /// <summary>A peer is late only in comparison with this node's own <paramref name="interval"/>, so a farm that is busy all over accuses nobody.</summary>
-    public void OnBeat(TimeSpan now, TimeSpan interval)
+    /// <summary>A peer is late only in comparison with this node, so a farm that is busy all over accuses nobody.</summary>
+    public void OnBeat(TimeSpan now, TimeSpan interval, TimeSpan ownDelay)
     {
-        var isLate = now - HeardAt > interval * 1.25 || now - Status.Echo > interval * 2.5;
+        var isLate = now - HeardAt > interval * 1.25 || now - Status.Echo > interval * 2.5 || Status.Delay > CacheTiming.Beat + (ownDelay * 4);
         _lateBeats = ((_lateBeats << 1) | (isLate ? 1U : 0)) & Window;
         QuietBeats = Math.Min(QuietBeats + 1, CacheTiming.HopelessBeats);
     }

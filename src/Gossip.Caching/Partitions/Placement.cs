@@ -14,8 +14,7 @@ internal sealed class Placement
         var (table, sick, filled) = (council.Table, council.FindSick(), Saying(static status => status.IsFilled));
         if (FindExpelled(council, sick, filled) is not 0 and var expelled)
         {
-            var isTie = 2 * PartitionTable.CountOf(expelled & council.Others(static peer => peer is { IsSilent: true, HasEnded: false }))
-                >= PartitionTable.CountOf(table.All & ~council.Ended);
+            var isTie = !council.IsMajority(table.All & ~(expelled & council.Others(static peer => !peer.IsHeard) & ~council.Released));
             return table.Without(expelled) with { Ties = table.Ties + (isTie ? 1 : 0) };
         }
 

@@ -8,7 +8,7 @@ internal enum SeatEnd
     /// <summary>The others found it slow or silent.</summary>
     Expelled,
 
-    /// <summary>It met a cache with more writes.</summary>
+    /// <summary>It met a cache with more nodes or more writes.</summary>
     Merged,
 
     /// <summary>It found no quorum.</summary>
@@ -29,8 +29,9 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     private ulong _seatId = KeySpace.Hash($"{self.Id}{self.Generation}");
     private TableVote? _vote;
     private NodeStatus? _told;
-    private TimeSpan _now, _sentAt, _beatAt, _restEnd, _rest;
-    private ulong _filledTable;
+    private TimeSpan _now, _sentAt, _beatAt, _restEnd, _rest, _poolDelay;
+    private TimeSpan? _poolAskedAt;
+    private ulong _filledTable, _yielded;
     private long _weight;
     private bool _isStopping, _isAlone;
 
@@ -56,23 +57,30 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     public IEnumerable<Peer> Peers => _peers.Values;
 
     /// <summary>Whether another node could take this one's entries.</summary>
-    public bool HasHeir => Peers.Any(static peer => peer is { Presence: Presence.Present, QuietBeats: < CacheTiming.LostBeats, Status.IsStopping: false });
+    public bool HasHeir => Peers.Any(static peer => !peer.Status.IsStopping && (peer.IsHeard || peer.Presence == Presence.Present));
 
     private bool HasLease => _now < LeaseEnd;
+
+    private TimeSpan PoolDelay => _now - _poolAskedAt is { } waited && waited > _poolDelay ? waited : _poolDelay;
 
     /// <summary>Sets the clock, which must begin above <see cref="CacheTiming.Lost"/>, because zero stands for never.</summary>
     public void Begin(TimeSpan now)
     {
         _now = now;
-        if (_told is not null && now - _sentAt >= CacheTiming.Lease)
+
+        // The younger of two waits longer before it goes on alone.
+        var risky = Table?.Seats is [var older, _] && older == Seat ? CacheTiming.Lost - (CacheTiming.Beat * CacheTiming.ShortBeats) : CacheTiming.Lease;
+        if (_sentAt != default && now - _sentAt >= risky)
         {
             Lapses += Seat is null && Table is not null && now - _sentAt >= CacheTiming.Lost ? 1 : 0;
-            _told = null;
             foreach (var peer in Peers)
             {
                 peer.PausedUntil = now;
             }
         }
+
+        // Timers need the thread pool. While they are late, the statuses of the others keep the leases going.
+        _told = now - _sentAt > CacheTiming.Beat * 2 ? null : _told;
     }
 
     /// <summary>Takes gossip's view.</summary>
@@ -93,17 +101,22 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     }
 
     /// <summary>Takes a beat, with the number of this node's writes since the last one.</summary>
-    public void OnBeat(long writes)
+    /// <returns>Whether to queue work for the thread pool that calls <see cref="OnPoolRan"/>.</returns>
+    public bool OnBeat(long writes)
     {
         foreach (var peer in Peers)
         {
-            peer.OnBeat(_now, _now - _beatAt > CacheTiming.Beat ? _now - _beatAt : CacheTiming.Beat);
+            peer.OnBeat(_now, _now - _beatAt > CacheTiming.Beat ? _now - _beatAt : CacheTiming.Beat, PoolDelay);
         }
 
         _vote?.OnBeat();
         (_beatAt, _told, _weight) = (_now, null, _weight + writes);
         UnservedBeats = Math.Min(UnservedBeats + 1, CacheTiming.HopelessBeats);
+        (var isDue, _poolAskedAt) = (_poolAskedAt is null, _poolAskedAt ?? _now);
+        return isDue;
     }
+
+    public void OnPoolRan() => (_poolDelay, _poolAskedAt) = (_now - (_poolAskedAt ?? _now), null);
 
     public void OnStatus(NodeInstance from, NodeStatus status)
     {
@@ -114,7 +127,12 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
 
         _told = peer.IsHeard || peer.HasEnded ? _told : null;
         peer.OnStatus(_now, status, Table);
-        if (status.TableId == Table?.Id)
+        if (Seat is not null && status.Yielded != 0 && Table!.Has(status.Yielded))
+        {
+            _yielded = status.Yielded;
+            Resign(SeatEnd.Merged, next: null);
+        }
+        else if (status.TableId == Table?.Id)
         {
             _weight = Math.Max(_weight, status.Weight);
         }
@@ -173,16 +191,21 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         IsStopping = _isStopping,
         IsResting = _now < _restEnd,
         Copies = copies,
+        Yielded = _yielded,
     };
 
     private NodeStatus Address(NodeStatus own, Peer peer)
     {
         var grants = _vote?.MayGrant(peer.Status.SeatId) == true;
         peer.GrantedAt = grants && peer.HeardAt > peer.GrantedAt ? peer.HeardAt : peer.GrantedAt;
-        return own with { Sent = _sentAt, Echo = peer.Status.Sent, Grants = grants, Weight = _weight, Table = peer.Status.TableId == own.TableId ? null : Table };
+        var (table, overdue) = (peer.Status.TableId == own.TableId ? null : Table, _now - _beatAt - CacheTiming.Beat);
+        return own with { Sent = _sentAt, Echo = peer.Status.Sent, Grants = grants, Weight = _weight, Table = table, Delay = new[] { PoolDelay, overdue }.Max() };
     }
 
-    /// <summary>Decides what another table means for this seat. Weights only grow, so two nodes never both yield to each other.</summary>
+    /// <summary>Orders caches that meet. One without writes has nothing to lose.</summary>
+    private static (bool, int, long, ulong) Rank(PartitionTable table, long weight) => (weight > 0, table.Seats.Length, weight, table.Seats[0].Id);
+
+    /// <summary>Decides what another table means for this seat. Only the oldest seats compare caches, and their weights only grow, so not both yield.</summary>
     private void Compare(PartitionTable ours, PartitionTable theirs, Peer peer)
     {
         var (isLater, isMate) = (theirs.Origin == ours.Origin && theirs.Number >= ours.Number, ours.Seats.Any(seat => seat.Node == peer.Node));
@@ -195,9 +218,10 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         {
             Resign(SeatEnd.Expelled, theirs);
         }
-        else if (isServing && !ours.Has(peer.Status.SeatId) && !theirs.Has(_seatId) && (theirs.Origin != ours.Origin || theirs.Ties > 0)
-            && (peer.Status.Weight, theirs.Origin, theirs.Seats[0].Id).CompareTo((_weight, ours.Origin, ours.Seats[0].Id)) > 0)
+        else if (isServing && theirs.Seats[0].Id == peer.Status.SeatId && !theirs.Seats.Any(seat => ours.Has(seat.Id))
+            && (HasLease ? ours.Seats[0] == Seat : UnservedBeats >= CacheTiming.SilentBeats) && Rank(theirs, peer.Status.Weight).CompareTo(Rank(ours, _weight)) > 0)
         {
+            _yielded = HasLease ? _seatId : _yielded;
             Resign(HasLease ? SeatEnd.Merged : SeatEnd.Expelled, theirs);
         }
     }
@@ -234,8 +258,9 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     /// <summary>A guest takes the latest table of the cache that will stay. If there is none, the guest with the lowest id begins one.</summary>
     private void Follow()
     {
-        var (seated, isHopeless) = (Peers.Where(static peer => peer is { IsHeard: true, IsSeated: true }).ToList(), UnservedBeats == CacheTiming.HopelessBeats);
-        if (seated.MaxBy(static peer => (peer.Status.HasLease, peer.Status.Weight, peer.Table!.Origin)) is { } best)
+        var seated = Peers.Where(peer => peer is { IsHeard: true, IsSeated: true } && !peer.Table!.Has(_yielded));
+        var isHopeless = UnservedBeats == CacheTiming.HopelessBeats;
+        if (seated.MaxBy(static peer => (peer.Status.HasLease, Rank(peer.Table!, peer.Status.Weight))) is { } best)
         {
             var latest = seated.Select(static peer => peer.Table!).Prepend(Table ?? best.Table!)
                 .Where(table => table.Has(best.Status.SeatId)).MaxBy(static table => table.Number)!;
@@ -277,7 +302,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
 
     private void Resign(SeatEnd reason, PartitionTable? next)
     {
-        Lapses += _wasInTime == true || (reason == SeatEnd.Merged && next!.Origin != Table!.Origin) ? 0 : 1;
+        Lapses += _wasInTime == true || (reason == SeatEnd.Merged && Table!.Ties == 0) ? 0 : 1;
         if (reason == SeatEnd.Expelled)
         {
             _rest = _rest == default || _now - _restEnd > 10 * LongestRest ? FirstRest : 2 * _rest < LongestRest ? 2 * _rest : LongestRest;

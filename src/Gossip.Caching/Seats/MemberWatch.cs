@@ -38,9 +38,6 @@ internal sealed class MemberWatch(GossipNode node, SeatKeeper keeper, CacheMetri
             }
 
             await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false);
-
-            // Timers overtake the thread pool's queue. A beat waits in it like a request, so a starved node loses its lease.
-            await Task.Factory.StartNew(static () => { }, stopping, TaskCreationOptions.PreferFairness, TaskScheduler.Default).ConfigureAwait(false);
         }
     }
 
@@ -61,7 +58,10 @@ internal sealed class MemberWatch(GossipNode node, SeatKeeper keeper, CacheMetri
             keeper.Change(roster =>
             {
                 roster.OnMembers(announced.Select(static member => member.Instance), instance => PresenceOf(instance, view), isAlone: others.Count == 0);
-                roster.OnBeat(writes - _writes);
+                if (roster.OnBeat(writes - _writes))
+                {
+                    ThreadPool.UnsafeQueueUserWorkItem(static keeper => keeper.Change(static roster => roster.OnPoolRan()), keeper, preferLocal: false);
+                }
             });
         }
 

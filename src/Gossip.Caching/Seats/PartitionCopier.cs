@@ -52,14 +52,14 @@ internal sealed class PartitionCopier(SeatKeeper keeper, EntryTable entries, Tim
     {
         for (var position = 0L; !link.Superseded.IsCancellationRequested;)
         {
-            var request = new CacheRequest(Operation.Copy, link.Table.Id, [], position, partition);
-            if (await link.AskAsync(source, request, time.GetTimestamp(), CacheWire.BulkType).ConfigureAwait(false) is not { Outcome: Outcome.Done } reply)
+            var (request, askedAt) = (new CacheRequest(Operation.Copy, link.Table.Id, [], position, partition), time.GetTimestamp());
+            if (await link.AskAsync(source, request, askedAt, CacheWire.BulkType).ConfigureAwait(false) is not { Outcome: Outcome.Done } reply)
             {
                 await Task.Delay(Pause, time, stopping).ConfigureAwait(false);
                 continue;
             }
 
-            entries.TakeOver(link.Table.Id, reply.Items.AsSpan());
+            entries.TakeOver(link.Table.Id, askedAt, reply.Items.AsSpan());
             if ((position = reply.Position) == 0)
             {
                 return true;

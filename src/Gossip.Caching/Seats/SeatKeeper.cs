@@ -94,7 +94,11 @@ internal sealed class SeatKeeper(GossipNode node, EntryTable entries, GossipCach
         }
 
         var dropped = entries.Enter(table, seat);
-        Journal.OnTable(before?.Table, table, isSeatKept: seat == before?.Own, roster.LastSeatEnd);
+        if (seat != before?.Own || table?.Ties > before?.Table.Ties)
+        {
+            Journal.Restart(hasYielded: before?.Own is { } lost && lost != seat && roster.LastSeatEnd == SeatEnd.Merged);
+        }
+
         var link = table is null ? null : new CacheLink(table, seat, node.Messages, options.Timeout, time);
         _standing = new(link, roster.LeaseEnd, _standing.Term + (seat == before?.Own ? 0 : 1), roster.Lapses);
         before?.Supersede();

@@ -1,32 +1,24 @@
 namespace Gossip.Caching;
 
 /// <summary>
-/// Notes the keys that this node writes after a tie, when the other half may go on too. If this half yields later, it removes those keys from the other
-/// one, so that a sign-out lasts. Thread-safe.
+/// Notes the first keys that this node writes in a new seat or after a tie, when another cache may go on unseen. If this one yields to it later, the
+/// node removes those keys there, so that a sign-out lasts. Thread-safe.
 /// </summary>
 internal sealed class SplitJournal
 {
-    /// <summary>The characters of all keys: about 28 000 sessions.</summary>
-    private const int Capacity = 1 << 20;
+    /// <summary>Bytes for about 16 000 keys of sessions, and what a key takes besides its characters.</summary>
+    private const int Capacity = 2 << 20, Overhead = 56;
 
     private readonly Lock _gate = new();
     private HashSet<string> _keys = new(StringComparer.Ordinal);
     private (HashSet<string> Keys, bool IsWhole)? _due;
     private volatile int _room;
 
-    public void OnTable(PartitionTable? before, PartitionTable? next, bool isSeatKept, SeatEnd? end)
+    public void Restart(bool hasYielded)
     {
         lock (_gate)
         {
-            if (!isSeatKept)
-            {
-                _due = end != SeatEnd.HandedOver && _keys.Count > 0 && next?.Seats.Any(seat => before!.Has(seat.Id)) == false ? (_keys, _room > 0) : _due;
-                (_keys, _room) = (new(StringComparer.Ordinal), 0);
-            }
-            else if (next?.Ties > before?.Ties)
-            {
-                (_keys, _room) = (new(StringComparer.Ordinal), Capacity);
-            }
+            (_due, _keys, _room) = (hasYielded ? (_keys, _room > 0) : _due, new(StringComparer.Ordinal), Capacity);
         }
     }
 
@@ -36,12 +28,12 @@ internal sealed class SplitJournal
         {
             lock (_gate)
             {
-                _room -= _room > 0 && _keys.Add(key) ? key.Length : 0;
+                _room -= _room > 0 && _keys.Add(key) ? Overhead + (key.Length * sizeof(char)) : 0;
             }
         }
     }
 
-    /// <summary>Takes the keys to remove, if this half has yielded.</summary>
+    /// <summary>Takes the keys to remove, if this cache has yielded.</summary>
     public (HashSet<string> Keys, bool IsWhole)? TakeDue()
     {
         lock (_gate)

@@ -83,7 +83,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
     }
 
     private HealthCheckResult ReportNoQuorum(HealthCheckContext context, TableStatus status, string description, Dictionary<string, object> data) =>
-        history is { StaysReady: true } || (history is { IsWebFarm: true } && status is { IsFounded: true, HasQuorum: false })
+        history is { StaysReady: true } || (history is { IsWebFarm: true } && !status.HasQuorum)
             ? HealthCheckResult.Degraded(description, data: data)
             : context.Failed(description, data: data);
 

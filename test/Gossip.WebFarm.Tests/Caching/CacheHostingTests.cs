@@ -9,6 +9,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Xunit;
 
@@ -30,20 +31,20 @@ public sealed class CacheHostingTests
         await using var cluster = new LocalCluster();
         var renders = 0;
         var (first, second) = (await StartAsync(), await StartAsync());
-        await Awaiting.UntilAsync(() => cluster.Hosts<WebApplication>().All(static app => app.Get<CacheNode>().Rounds.Round.Members.Length == 2));
+        await Awaiting.UntilAsync(() => cluster.Hosts<WebApplication>().All(static app => CacheScript.IsSettled(app.Get<CacheNode>(), nodes: 2, copies: 1)));
         using var browser = new HttpClient();
         browser.DefaultRequestHeaders.Host = "shop.example";
 
         Assert.Equal("1", await browser.GetStringAsync(first.Url("/visits"), Token));
         Assert.Equal("2", await browser.GetStringAsync(second.Url("/visits"), Token));
         Assert.Equal("1", await browser.GetStringAsync(first.Url("/page"), Token));
-        await Awaiting.UntilAsync(() => cluster.Hosts<WebApplication>().Sum(static app => app.Get<CacheNode>().Table.Keys().Length) == 2);
+        await Awaiting.UntilAsync(() => cluster.Hosts<WebApplication>().Sum(static app => app.Get<CacheNode>().Entries.Keys().Length) == 2);
         Assert.Equal("1", await browser.GetStringAsync(second.Url("/page"), Token));
         await first.Get<IOutputCacheStore>().EvictByTagAsync("pages", Token);
         Assert.Equal("2", await browser.GetStringAsync(second.Url("/page"), Token));
         Assert.IsType<GossipHybridCache>(first.Get<HybridCache>());
 
-        var owner = first.Get<CacheNode>().Table.Keys().Any(static key => key[0] == KeySpace.Distributed) ? first : second;
+        var owner = first.Get<CacheNode>().Entries.Keys().Any(static key => key[0] == KeySpace.Distributed) ? first : second;
         await owner.StopAsync(Token);
         Assert.Equal("3", await browser.GetStringAsync((owner == first ? second : first).Url("/visits"), Token));
 
@@ -83,6 +84,40 @@ public sealed class CacheHostingTests
     }
 
     [Fact]
+    public async Task Cache_works_before_the_host_runs_and_in_the_last_service_to_stop()
+    {
+        await using var cluster = new LocalCluster();
+        var other = await cluster.AddWebAsync(static builder => builder.Services.AddGossipCache());
+        var app = await cluster.AddWebAsync(
+            static builder => builder.Services.AddGossipCache().Insert(0, ServiceDescriptor.Singleton<IHostedService, LastWords>()),
+            static app => Task.Run(() => app.Get<IDistributedCache>().SetString("menu", "soup")).Wait(Token));
+        Assert.Equal("soup", await other.Get<IDistributedCache>().GetStringAsync("menu", Token));
+
+        await app.StopAsync(Token);
+
+        Assert.Equal("closed", await other.Get<IDistributedCache>().GetStringAsync("menu", Token));
+    }
+
+    [Fact]
+    public async Task Named_applications_have_their_own_entries_and_read_units()
+    {
+        await using var cluster = new LocalCluster();
+        var (shop, blog) = (await StartAsync("shop"), await StartAsync("blog"));
+
+        await shop.Get<IDistributedCache>().SetStringAsync("user", "ann", Token);
+
+        Assert.Null(await blog.Get<IDistributedCache>().GetAsync("user", Token));
+        Assert.Equal("ann", await (await StartAsync("shop")).Get<IDistributedCache>().GetStringAsync("user", Token));
+        Assert.True(shop.Get<IOptions<GossipCacheOptions>>().Value is { MaxBytes: 16 << 20, Timeout.TotalSeconds: 50 });
+
+        Task<WebApplication> StartAsync(string name) => cluster.AddWebAsync(builder =>
+        {
+            (builder.Configuration["GossipCache:MaxBytes"], builder.Configuration["GossipCache:Timeout"]) = ("16MiB", "50s");
+            builder.Services.AddGossipCache().AddGossip(options => options.ApplicationName = name);
+        });
+    }
+
+    [Fact]
     public async Task Wrong_options_are_named_at_the_start()
     {
         await using var cluster = new LocalCluster();
@@ -95,5 +130,12 @@ public sealed class CacheHostingTests
             () => cluster.AddWebAsync(static builder => builder.Services.AddGossipCache().AddGossip(static node => node.Client = true)));
         Assert.Contains("GossipCache:Copies", copies.Message, StringComparison.Ordinal);
         Assert.Contains("Remove Gossip:Client", client.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class LastWords(IDistributedCache cache) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => cache.RefreshAsync("menu", cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => cache.SetStringAsync("menu", "closed", cancellationToken);
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
@@ -13,10 +14,10 @@ namespace Gossip.WebFarm.Tests.Caching;
 /// <summary>Gives the nodes of a <see cref="GossipTestCluster"/> a cache, in virtual time.</summary>
 internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions options) : IAsyncDisposable
 {
-    private static readonly IServiceProvider Serializers = new ServiceCollection().AddHybridCache().Services.BuildServiceProvider();
 
     private readonly SortedDictionary<string, CacheNode> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HybridCache> _hybrids = [];
+    private readonly List<ServiceProvider> _containers = [];
     private readonly Meter _meter = new("cache-script");
 
     public GossipTestCluster Cluster => cluster;
@@ -41,13 +42,26 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
 
     public HybridCache Hybrid(string name) => _hybrids[name];
 
+    /// <summary>Builds a further container with <see cref="HybridCache"/> for a node.</summary>
+    public ServiceProvider Services(string name, Action<IServiceCollection>? configure = null)
+    {
+        var services = new ServiceCollection().AddLogging().AddSingleton(_nodes[name].Cache).AddSingleton(Options.Create(options));
+        configure?.Invoke(services);
+        HybridRegistration.Add(services);
+        _containers.Add(services.BuildServiceProvider());
+        return _containers[^1];
+    }
+
+    public static bool IsSettled(CacheNode node, int nodes, int copies) => node.Keeper.Leased?.Table is { } table && table.Seats.Length == nodes
+        && table.Partitions.All(partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(nodes, copies));
+
     /// <param name="name">The node.</param>
     /// <param name="clockError">How far the node's wall clock is ahead.</param>
     public async Task AddAsync(string name, TimeSpan clockError = default)
     {
         await cluster.AddAsync(name, cancellationToken: Token);
         Attach(name, clockError);
-        await cluster.UntilAsync(() => _nodes[name].Rounds.Round.Members.Length == _nodes.Count, cancellationToken: Token);
+        await cluster.UntilAsync(() => _nodes[name].Keeper.Leased?.Table.Seats.Length == _nodes.Count, cancellationToken: Token);
     }
 
     /// <summary>Adds a node that cannot reach another one.</summary>
@@ -75,7 +89,7 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
     /// <summary>Waits until some nodes, by default all, are the whole cache for each other, and have handed over.</summary>
     public Task SettledAsync(params string[] names) => cluster.UntilAsync(
         () => (names.Length > 0 ? names : [.. _nodes.Keys]) is var side
-            && side.All(name => _nodes[name].Rounds.Round is { IsSettled: true } round && round.Members.Length == side.Length),
+            && side.All(name => IsSettled(_nodes[name], side.Length, options.Copies)),
         cancellationToken: Token);
 
     public Task SetAsync(string node, string key, string value, DistributedCacheEntryOptions? entry = null) =>
@@ -96,6 +110,7 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
     public async ValueTask DisposeAsync()
     {
         _nodes.Keys.ToList().ForEach(Detach);
+        _containers.ForEach(static container => container.Dispose());
         _meter.Dispose();
         await cluster.DisposeAsync();
     }
@@ -103,8 +118,8 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
     private void Attach(string name, TimeSpan clockError = default)
     {
         var time = new WrongClock(cluster.Time, clockError);
-        _nodes[name] = new CacheNode(cluster[name], cluster[name].Messages, options, _meter, NullLogger.Instance, time);
-        _hybrids[name] = new GossipHybridCache(_nodes[name].Cache, new HybridValues(Serializers), new HybridCacheOptions(), NullLogger.Instance);
+        _nodes[name] = new CacheNode(cluster[name], options, application: "", long.MaxValue, _meter, NullLogger.Instance, time);
+        _hybrids[name] = Services(name).GetRequiredService<HybridCache>();
     }
 
     private void Detach(string name)

@@ -1,7 +1,10 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using Gossip.Caching;
+using Gossip.Testing;
 using Gossip.Tests;
+using Gossip.Tests.Security;
 using Microsoft.Extensions.Caching.Distributed;
 using Xunit;
 
@@ -86,8 +89,8 @@ public sealed class ClusterCacheTests
 
         // Node a must not hear of the higher stamps, or it would write above them at once.
         var keys = Enumerable.Range(0, Keys).Select(static key => $"{key}").ToList();
-        var owners = script.Nodes["a"].Rounds.Round;
-        foreach (var key in keys.Where(key => !owners.OwnersOf(KeySpace.Key(KeySpace.Distributed, key)).Any(static owner => owner.IsLocal)))
+        var link = script.Nodes["a"].Keeper.Link!;
+        foreach (var key in keys.Where(key => (link.PartitionOf(KeySpace.Key(KeySpace.Distributed, key)).Writers & link.OwnBit) == 0))
         {
             await script.SetAsync("c", key, "earlier");
         }
@@ -111,7 +114,7 @@ public sealed class ClusterCacheTests
     {
         await using var script = await CacheScript.StartAsync("abc");
         await script.FillAsync("a", Keys);
-        Assert.Equal(2 * Keys, script.Nodes.Values.Sum(static node => node.Table.Keys().Length));
+        Assert.Equal(2 * Keys, script.Nodes.Values.Sum(static node => node.Entries.Keys().Length));
 
         await script.KillAsync("a");
         Assert.Equal(Keys, await script.CountAsync("b", Keys)); // before the crash is noticed
@@ -134,7 +137,7 @@ public sealed class ClusterCacheTests
         }
 
         await script.SettledAsync();
-        Assert.Equal(Keys, script.Nodes.Values.Sum(static node => node.Table.Keys().Length));
+        Assert.Equal(Keys, script.Nodes.Values.Sum(static node => node.Entries.Keys().Length));
     }
 
     [Fact]
@@ -144,17 +147,18 @@ public sealed class ClusterCacheTests
         await script.Cluster.AddAsync("plain", cancellationToken: Token);
         await script.FillAsync("a", Keys);
         await script.SettledAsync();
-        Assert.All(script.Nodes.Values, static node => Assert.Equal(Keys, node.Table.Keys().Length));
+        Assert.All(script.Nodes.Values, static node => Assert.Equal(Keys, node.Entries.Keys().Length));
     }
 
     [Fact]
-    public async Task After_a_split_each_side_drops_only_what_the_other_wrote()
+    public async Task After_an_even_split_no_value_is_back_that_either_side_replaced()
     {
-        await using var script = await CacheScript.StartAsync("abc", new() { Copies = 3 });
+        await using var script = await CacheScript.StartAsync("ac");
         await script.FillAsync("a", Keys);
         script.Cluster.Cut("c");
-        await script.SettledAsync("a", "b");
+        await script.SettledAsync("a");
         await script.SettledAsync("c");
+        await script.FillAsync("a", Keys); // the side with more writes stays
         await script.SetAsync("a", "0", "new");
         await script.Cluster.RunAsync(script["c"].RemoveAsync("1", Token), Token);
 
@@ -198,12 +202,27 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
+    public async Task Node_of_release_0_3_is_named_in_the_log_and_finds_no_cache_here()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("new", "old");
+        using var meter = new Meter("old-cache");
+        using var log = new LogLines();
+        using var oldCache = cluster["old"].Messages.HandleRequest(CacheWire.StatusType, static (_, _) => new(MessagePayload.Empty));
+        using var node = new CacheNode(cluster["new"], new(), application: "", long.MaxValue, meter, log.CreateLogger("cache"), cluster.Time);
+
+        await cluster.UntilAsync(() => log.Lines.Any(static line => line.Contains("old runs version 0.3", StringComparison.Ordinal)), cancellationToken: Token);
+
+        await Assert.ThrowsAsync<NoHandlerException>(
+            () => cluster.RunAsync(cluster["old"].Messages.RequestAsync(cluster.IdOf("new"), CacheWire.StatusType, MessagePayload.Empty, null, Token), Token));
+    }
+
+    [Fact]
     public async Task Node_that_has_left_serves_nothing()
     {
         await using var script = await CacheScript.StartAsync("ab");
         await script.SetAsync("a", "key", "old");
         await script.Cluster.RunAsync(script.Cluster["b"].LeaveAsync(Token), Token);
-        await script.Cluster.UntilAsync(() => script.Nodes["b"].Rounds.HasEnded, cancellationToken: Token);
+        await script.Cluster.UntilAsync(() => script.Nodes["b"].Keeper.HasEnded, cancellationToken: Token);
         Assert.Contains("has left", (await Assert.ThrowsAsync<GossipCacheException>(() => script.GetAsync("b", "key"))).Message, StringComparison.Ordinal);
     }
 
@@ -280,7 +299,7 @@ public sealed class ClusterCacheTests
         Assert.Equal("value", await script.GetAsync("b", "used"));
         await script.Cluster.AdvanceAsync(TimeSpan.FromMinutes(3.5), Token);
         Assert.Null(await script.GetAsync("b", "used"));
-        Assert.Equal(0, script.Nodes["b"].Table.Bytes);
+        Assert.Equal(0, script.Nodes["b"].Entries.Budget.Bytes);
     }
 
     /// <summary>Each key has one writer, which counts up. A read that begins after a write has returned must not get a lower number.</summary>
@@ -326,28 +345,22 @@ public sealed class ClusterCacheTests
     {
         await using var script = await CacheScript.StartAsync("a");
         var node = script.Nodes["a"];
-        var server = new CacheServer(node.Table, node.Rounds, new CacheLink(script.Cluster["a"].Messages, TimeSpan.FromSeconds(1), script.Cluster.Time));
-        var (round, item, random, refused) = (node.Rounds.Round.Id, new CacheItem("key", new byte[9]) { Tags = ["tag"], Stamp = 5 }, new Random(1), 0);
-        ReadOnlyMemory<byte>[] requests =
-        [
-            new NodeStatus(1, 1, 1, 2, 0, [1, 2]).ToRequest(),
-            CacheServer.ReadRequest(round, "key"),
-            WireWriter.Request(Operation.Write, round, 0).Item(item).Item(item).Written,
-            WireWriter.Request(Operation.TakeOver, round, 0).Item(item).Item(item).Written,
-        ];
+        var server = new CacheServer(node.Entries, node.Keeper, script.Cluster.Time);
+        var (table, item, random, refused) = (node.Keeper.Link!.Table.Id, new CacheItem("key", new byte[9]) { Tags = ["tag"], Stamp = 5 }, new Random(1), 0);
+        var requests = Array.ConvertAll(Enum.GetValues<Operation>(), operation => CacheWire.Encode(new CacheRequest(operation, table, [item], 1, 1)).Encoded);
         for (var i = 0; i < 8000; i++)
         {
             var bytes = requests[i % requests.Length].ToArray();
             bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
-            var error = Record.Exception(() => server.Answer(default, bytes.AsMemory(0, random.Next(8) == 0 ? random.Next(bytes.Length) : bytes.Length)));
+            var error = Record.Exception(() => server.Answer(bytes.AsSpan(0, random.Next(8) == 0 ? random.Next(bytes.Length) : bytes.Length), isQuick: true));
             refused += error is null ? 0 : Assert.IsType<InvalidDataException>(error) is not null ? 1 : 0;
         }
 
         Assert.InRange(refused, 1, 7999);
     }
 
-    /// <summary>Tells reads and writes from a node's status, which it may still send when the round has settled.</summary>
-    private static bool IsOfCall(OutboundMessage message) => message.Type == WireWriter.QuickType;
+    /// <summary>Tells reads and writes from a node's status.</summary>
+    private static bool IsOfCall(OutboundMessage message) => message.Type == CacheWire.QuickType;
 
     private static async Task AssertAllReadAsync(CacheScript script, string key, string? value)
     {

@@ -3,7 +3,7 @@ using Gossip.Caching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Gossip.World.Cache;
+namespace Gossip.World;
 
 /// <summary>Faults to plant, which show that the checks can fail.</summary>
 internal static class CacheBugs
@@ -18,7 +18,7 @@ internal static class CacheBugs
 
     private static Action<IServiceCollection> Ignore(Func<CacheRequest, bool> isIgnored) => Replace(node =>
     {
-        node.Messages.UseInbound((context, next, token) =>
+        node.Messages.Use((context, next, token) =>
             context.Type is CacheWire.QuickType or CacheWire.BulkType && CacheRequest.TryRead(context.ReadBytes().Span, out var request) && isIgnored(request)
                 ? new(CacheWire.Encode(CacheReply.Done))
                 : next(context, token));
@@ -31,25 +31,16 @@ internal static class CacheBugs
         return new CacheNode(node, new(), application: "", long.MaxValue, meter, NullLogger.Instance, prepare(node));
     });
 
-    /// <summary>Stands still while its node has no status from others, so a lease outlasts a cut.</summary>
-    private sealed class HaltingClock : TimeProvider
+    /// <summary>Stands still while its node misses two members, so a lease outlasts a cut.</summary>
+    private sealed class HaltingClock(GossipNode node) : TimeProvider
     {
-        private readonly TimeProvider _time;
-        private long? _heardAt;
-
-        public HaltingClock(GossipNode node)
-        {
-            _time = node.Time;
-            node.Messages.UseInbound((context, next, token) =>
-            {
-                _heardAt = _time.GetTimestamp();
-                return next(context, token);
-            });
-        }
+        private readonly TimeProvider _time = node.Time;
+        private long _calmAt;
 
         public override long TimestampFrequency => _time.TimestampFrequency;
 
-        public override long GetTimestamp() => Math.Min(_time.GetTimestamp(), _heardAt + TimestampFrequency ?? long.MaxValue);
+        public override long GetTimestamp() =>
+            node.View.Members.Count(static member => member.State is MemberState.Suspect or MemberState.Dead) >= 2 ? _calmAt : _calmAt = _time.GetTimestamp();
 
         public override DateTimeOffset GetUtcNow() => _time.GetUtcNow();
 

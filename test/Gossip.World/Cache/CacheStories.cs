@@ -1,10 +1,9 @@
 using Gossip.Caching;
-using Gossip.World.Machines;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Gossip.World.Cache;
+namespace Gossip.World;
 
 /// <summary>What a web farm's cache must live through.</summary>
 internal static class CacheStories
@@ -30,6 +29,9 @@ internal static class CacheStories
         ["older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10)),
         ["younger-of-two-pauses"] = On(2, Slow, static farm => farm.PauseAsync(farm[1], 10)),
         ["two-are-split"] = On(2, 5.5, SplitAsync),
+        ["four-are-split"] = On(4, 5.5, static farm => farm.SplitAsync([farm[1], farm[2]], 10), copies: 3),
+        ["all-are-slow"] = On(3, patience: null, static farm => Task.WhenAll(farm.Running.Select(process => farm.ThrottleAsync(process, 10)))),
+        ["sign-out-behind-waiting-write"] = On(3, Slow, SignOutBehindWriteAsync),
         ["write-before-pause"] = On(3, Slow, WriteBeforePauseAsync),
         ["majority-vanishes"] = On(3, patience: null, LoseMajorityAsync),
     };
@@ -58,9 +60,9 @@ internal static class CacheStories
         await farm.SettleAsync();
     }
 
-    private static Func<NodeWorld, Task> On(int count, double? patience, Func<Farm, Task> story) => async world =>
+    private static Func<NodeWorld, Task> On(int count, double? patience, Func<Farm, Task> story, int copies = 2) => async world =>
     {
-        var farm = new Farm(world);
+        var farm = new Farm(world) { Copies = copies };
         await farm.StartAsync(count);
         farm.Users.Patience = patience is { } seconds ? _ => seconds : null;
         await story(farm);
@@ -112,6 +114,15 @@ internal static class CacheStories
         await well.RemoveAsync("ann");
         await Task.WhenAll(pause, write, waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Demand(await well.GetAsync("ann") is null && waiting.Exception?.InnerException is GossipCacheException, "a write has outlived the lease");
+    }
+
+    private static async Task SignOutBehindWriteAsync(Farm farm)
+    {
+        var (early, late, users) = (farm[1].Get<IDistributedCache>(), farm[0].Get<IDistributedCache>(), Enumerable.Range(0, 30).Select(static i => $"user/{i}"));
+        var waiting = Task.WhenAll([farm.PauseAsync(farm[2], 5), .. users.Select(user => early.SetStringAsync(user, "signed in"))]);
+        await farm.World.PassAsync(1);
+        await Task.WhenAll([waiting, .. users.Select(user => late.RemoveAsync(user))]);
+        Demand((await Task.WhenAll(users.Select(user => late.GetAsync(user)))).All(static value => value is null), "a waiting write has overtaken a removal");
     }
 
     /// <summary>Two hosts vanish, which the third cannot tell from its own isolation.</summary>

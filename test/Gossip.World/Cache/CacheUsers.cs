@@ -1,13 +1,13 @@
-using Gossip.World.Machines;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 
-namespace Gossip.World.Cache;
+namespace Gossip.World;
 
 /// <summary>Writes and reads a few keys from all nodes at once, and checks that no read gets an old value, and that no entry is lost without a reason.</summary>
 internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
 {
     private const int BusyKeys = 12, RestingKeys = 150, Prices = 4;
+    private const string Resting = "kept";
 
     private readonly Dictionary<string, List<Write>> _writes = [];
 
@@ -25,7 +25,7 @@ internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
 
     private TimeSpan Now => world.Time.Now;
 
-    public Task FillAsync(NodeProcess process) => Task.WhenAll(Enumerable.Range(0, RestingKeys).Select(i => WriteAsync(process, $"resting/{i}", "kept")));
+    public Task FillAsync(NodeProcess process) => Task.WhenAll(Enumerable.Range(0, RestingKeys).Select(i => WriteAsync(process, $"resting/{i}", Resting)));
 
     public Task ReadAllAsync(NodeProcess process) => Task.WhenAll(_writes.Keys.ToList().Select(key => ReadAsync(process, key)));
 
@@ -95,7 +95,8 @@ internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
             return;
         }
 
-        if (value is null ? !casualties.MayHaveLost(key, latest.Start) : !casualties.WasSplit(start))
+        // After an even split, the keys that were written meanwhile are removed.
+        if (value is null ? !casualties.MayHaveLost(key, latest.Start) && !(latest.Value != Resting && casualties.WasSplit(latest.Start)) : !casualties.WasSplit(start))
         {
             throw new ViolationException(
                 value is null ? "lost entry" : "old value", $"{process} read '{value}' from {key}, after '{latest.Value}' at {latest.End.TotalSeconds:F3} s");

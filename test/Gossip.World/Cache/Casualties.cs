@@ -1,7 +1,6 @@
 using Gossip.Caching;
-using Gossip.World.Machines;
 
-namespace Gossip.World.Cache;
+namespace Gossip.World;
 
 /// <summary>Knows which nodes the faults have struck, and so where the cache's promises end: with all copies, with the majority, or in an even split.</summary>
 internal sealed class Casualties(NodeWorld world)
@@ -9,7 +8,7 @@ internal sealed class Casualties(NodeWorld world)
     /// <summary>How long a node may still lose its seat after its fault, and how long two halves need to meet.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<NodeProcess, TimeSpan> _strickenUntil = [];
+    private readonly Dictionary<NodeProcess, TimeSpan> _strickenUntil = [], _awayUntil = [];
     private readonly TimeSpan[] _lostAt = new TimeSpan[PartitionTable.Size];
     private TimeSpan _cutUntil, _splitUntil;
     private long _tiesBeforeCut;
@@ -21,6 +20,7 @@ internal sealed class Casualties(NodeWorld world)
     {
         var end = world.Time.Now + TimeSpan.FromSeconds(seconds) + Aftermath;
         _strickenUntil[process] = end;
+        _awayUntil[process] = seconds >= 1 ? end : _awayUntil.GetValueOrDefault(process); // a copy lives through a shorter fault
         _cutUntil = isCut && end > _cutUntil ? end : _cutUntil;
         Observe();
     }
@@ -29,7 +29,7 @@ internal sealed class Casualties(NodeWorld world)
 
     public bool WasSplit(TimeSpan since) => _splitUntil >= since;
 
-    public bool MayHaveLost(string key, TimeSpan since) => WasSplit(since) || _lostAt[KeySpace.PartitionOf(KeySpace.Key(KeySpace.Distributed, key))] >= since;
+    public bool MayHaveLost(string key, TimeSpan since) => _lostAt[KeySpace.PartitionOf(KeySpace.Key(KeySpace.Distributed, key))] >= since;
 
     public void Observe()
     {
@@ -38,7 +38,7 @@ internal sealed class Casualties(NodeWorld world)
         foreach (var table in Tables)
         {
             (_tiesBeforeCut, _splitUntil) = now > _cutUntil ? (table.Ties, _splitUntil) : (_tiesBeforeCut, table.Ties > _tiesBeforeCut ? _cutUntil : _splitUntil);
-            var seats = table.Where(seat => stricken.ContainsKey(seat.Node));
+            var seats = table.Where(seat => stricken.TryGetValue(seat.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
             var isOutvoted = 2 * PartitionTable.CountOf(seats) > table.Seats.Length && table.In(seats).Any(seat => !stricken[seat.Node].HasCrashed);
             for (var i = 0; seats != 0 && i < _lostAt.Length; i++)
             {

@@ -1,9 +1,7 @@
 using Gossip.Caching;
-using Gossip.World.Deployments;
-using Gossip.World.Machines;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Gossip.World.Cache;
+namespace Gossip.World;
 
 /// <summary>Instances with a key and a cache, without voters or disks, and what happens to them. Each new instance has a new address.</summary>
 internal sealed class Farm
@@ -23,6 +21,8 @@ internal sealed class Farm
     public NodeWorld World { get; }
 
     public CacheUsers Users { get; }
+
+    public int Copies { get; init; } = 2;
 
     /// <summary>Changes the services of each new instance.</summary>
     public Action<IServiceCollection>? Plant { get; init; }
@@ -83,22 +83,25 @@ internal sealed class Farm
         }
     }
 
-    public Task CutOffAsync(NodeProcess process, double seconds)
+    public Task CutOffAsync(NodeProcess process, double seconds) => SplitAsync([process], seconds);
+
+    public Task SplitAsync(List<NodeProcess> side, double seconds)
     {
-        _casualties.Strike(process, seconds, isCut: true);
-        return _faults.CutAsync([process.Machine], [.. Enumerable.Range(1, Machines).Except([process.Machine])], seconds);
+        side.ForEach(process => _casualties.Strike(process, seconds, isCut: true));
+        int[] machines = [.. side.Select(static process => process.Machine)];
+        return _faults.CutAsync(machines, [.. Enumerable.Range(1, Machines).Except(machines)], seconds);
     }
 
     /// <summary>Both ends count as healthy.</summary>
     public Task CutLinkAsync(NodeProcess process, double seconds) =>
         _faults.CutAsync([process.Machine], [World.Pick(Running.FindAll(other => other != process)).Machine], seconds);
 
-    /// <summary>Demands that all instances get a seat, and each partition its two copies, and reads all entries.</summary>
+    /// <summary>Demands that all instances get a seat, and each partition its copies, and reads all entries.</summary>
     public async Task SettleAsync()
     {
         if (!await World.UntilAsync(150, () => Running is var all && all.TrueForAll(process => KeeperOf(process).Leased?.Table is { } table
             && table.Seats.Length == all.Count && table.Id == KeeperOf(all[0]).Link?.Table.Id
-            && table.Partitions.All(partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(2, all.Count)))))
+            && table.Partitions.All(partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(Copies, all.Count)))))
         {
             throw new ViolationException("progress", string.Join("; ", Running.Select(static process => $"{process}: {CacheHealth.Of(KeeperOf(process)).Description}")));
         }
@@ -118,7 +121,7 @@ internal sealed class Farm
 
         void Add(IServiceCollection services)
         {
-            services.AddGossipCache();
+            services.AddGossipCache(options => options.Copies = Copies);
             Plant?.Invoke(services);
         }
     }

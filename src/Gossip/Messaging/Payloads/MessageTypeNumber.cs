@@ -20,7 +20,7 @@ public static class MessageTypeNumber
     /// <summary>The one reserved number whose messages are the application's: they carry its publications, and its requests to topics.</summary>
     internal const int Publication = 18;
 
-    /// <summary>The cache's nodes send each other five of these a second, so they get no spans.</summary>
+    /// <summary>These renew the cache's leases five times a second. They get no spans, and nothing moves their handler to the thread pool.</summary>
     internal const int CacheStatus = 120;
 
     /// <summary>Gets the number that stands for a name. Messages, requests and replies can use it, but topics and streams cannot.</summary>
