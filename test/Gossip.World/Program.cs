@@ -18,7 +18,7 @@ Task<int> PlayAsync(string[] command) => command switch
     ["caches", var first, var count] => PlaySeedsAsync(first, count, "caches {0} 1", world => CacheStories.PlayRandomAsync(world)),
     ["caches", var first, var count, var name] when CacheStories.All.TryGetValue(name, out var story) => PlaySeedsAsync(first, count, $"caches {{0}} 1 {name}", story),
     ["caches", var first, var count, var bug] when CacheBugs.All.TryGetValue(bug, out var plant) =>
-        PlaySeedsAsync(first, count, $"caches {{0}} 1 {bug}", world => CacheStories.PlayRandomAsync(world, plant)),
+        PlaySeedsAsync(first, count, $"caches {{0}} 1 {bug}", world => CacheStories.PlayPlantedAsync(world, plant)),
     ["scripts"] => PlayScriptsAsync(ofPods: false),
     ["pods"] => PlayScriptsAsync(ofPods: true),
     ["scripts", var name] when Scripts.All.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"scripts {name}", 1, script)]),

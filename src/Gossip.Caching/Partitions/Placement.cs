@@ -14,8 +14,11 @@ internal sealed class Placement
         var (table, sick, filled) = (council.Table, council.FindSick(), Saying(static status => status.IsFilled));
         if (FindExpelled(council, sick, filled) is not 0 and var expelled)
         {
-            var isTie = !council.IsMajority(table.All & ~(expelled & council.Others(static peer => !peer.IsHeard) & ~council.Released));
-            return table.Without(expelled) with { Ties = table.Ties + (isTie ? 1 : 0) };
+            // Without a majority, all silent seats go at once. Otherwise the halves of a split could keep each other in different tables.
+            var silent = council.Others(static peer => peer.IsSilent || peer.HasEnded) & ~council.Released;
+            return council.IsMajority(table.All & ~silent) ? table.Without(expelled)
+                : (silent & ~expelled) == 0 ? table.Without(expelled) with { Ties = table.Ties + 1 }
+                : null;
         }
 
         // A seat must see each step of a partition. If it missed one, it could serve or keep entries that writes no longer reach.
@@ -51,8 +54,7 @@ internal sealed class Placement
             .Aggregate(0UL, static (seats, partition) => seats | partition.Writers)
             & sick & ~(council.Ended | council.Others(static peer => peer.QuietBeats >= CacheTiming.LostBeats));
 
-        // Both halves of a split must not keep each other in different tables.
-        return (needed & council.Others(static peer => peer.IsSilent)) != 0 ? 0 : sick & ~needed;
+        return sick & ~needed;
     }
 
     private static PartitionTable Admit(PartitionTable table, IEnumerable<Peer> peers, bool isUrgent) => peers

@@ -22,7 +22,7 @@ public sealed class WorldTests
     [InlineData("long-lease", "old (value|copy)")]
     [Long(IsPatient = true)]
     public async Task Planted_fault_of_the_cache_is_found(string bug, string rule) =>
-        Assert.Matches($"VIOLATION .*{rule}", (await WorldProcess.RunAsync($"caches 1 5 {bug}")).Output);
+        Assert.Matches($"VIOLATION .*{rule}", (await WorldProcess.RunAsync($"caches 1 3 {bug}")).Output);
 
     [Fact]
     [Long(IsPatient = true)]

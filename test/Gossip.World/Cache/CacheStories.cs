@@ -37,9 +37,9 @@ internal static class CacheStories
     };
 
     /// <summary>Faults and deployments that overlap. At least two instances stay healthy.</summary>
-    public static async Task PlayRandomAsync(NodeWorld world, Action<IServiceCollection>? plant = null)
+    public static async Task PlayRandomAsync(NodeWorld world)
     {
-        var (farm, events) = (new Farm(world) { Plant = plant }, new List<Task>());
+        var (farm, events) = (new Farm(world), new List<Task>());
         await farm.StartAsync(3 + world.Random.Next(3));
         for (var i = 0; i < 12; i++, await world.PassAsync(world.Between(0, world.Pick(0.02, 3, 6))))
         {
@@ -57,6 +57,15 @@ internal static class CacheStories
         }
 
         await Task.WhenAll(events);
+        await farm.SettleAsync();
+    }
+
+    public static async Task PlayPlantedAsync(NodeWorld world, Action<IServiceCollection> plant)
+    {
+        var farm = new Farm(world) { Plant = plant };
+        await farm.StartAsync(3);
+        await farm.CutOffAsync(farm[0], 10);
+        await farm.RollAsync();
         await farm.SettleAsync();
     }
 
