@@ -18,7 +18,8 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
     public IEnumerable<NodeStatus> Statuses => table.In(Saying(static _ => true)).Select(seat => peerOf(seat.Node).Status);
 
     /// <summary>Whether this is the oldest seat that seems well. Two seats may think so at once, which only costs time.</summary>
-    public bool IsCoordinator => table.In(~(Ended | Others(static peer => peer.IsSuspect || peer.QuietBeats > CacheTiming.ShortBeats))).First() == own;
+    public bool IsCoordinator => table.In(~(Ended | Others(static peer => peer.IsSuspect || peer.QuietBeats > CacheTiming.ShortBeats))).First() == own
+        && !IsMajority(Others(static peer => peer.IsHeard) & Saying(status => (status.Suspects & own.Bit) != 0));
 
     /// <summary>Whether so many seats have ended unseen that no quorum can come about.</summary>
     public bool IsHopeless => Ended is not 0 and var ended && !IsQuorum(table.All & ~ended, hasWaited: true);
@@ -70,6 +71,10 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
         int CountAccusers(Seat seat) =>
             PartitionTable.CountOf(heard & Saying(status => (status.Suspects & seat.Bit) != 0)) + PartitionTable.CountOf(suspects & seat.Bit);
     }
+
+    /// <summary>Finds the starved seats that no partition depends on. They get no new lease, so the old one runs out while they are judged.</summary>
+    public ulong FindDispensable(TimeSpan ownDelay) =>
+        Others(peer => peer.IsStarved(ownDelay)) is not 0 and var starved && table.Partitions.All(partition => (partition.Readers & ~starved) != 0) ? starved : 0;
 
     /// <summary>Gets the end of the lease that a majority has granted, if this node grants it too.</summary>
     public TimeSpan FindLeaseEnd() => table.Seats.Length == 1 ? TimeSpan.MaxValue

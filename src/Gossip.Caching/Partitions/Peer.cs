@@ -62,6 +62,8 @@ internal sealed class Peer(NodeInstance node)
 
     public bool IsSeated => Table?.Has(Status.SeatId) == true;
 
+    public bool IsStarved(TimeSpan ownDelay) => Status.Delay > CacheTiming.Beat + (ownDelay * 4);
+
     public void OnPresence(TimeSpan now, Presence presence)
     {
         if (presence == Presence.Present || presence > Presence || !HasEnded)
@@ -81,7 +83,7 @@ internal sealed class Peer(NodeInstance node)
     /// <summary>A peer is late only in comparison with this node, so a farm that is busy all over accuses nobody.</summary>
     public void OnBeat(TimeSpan now, TimeSpan interval, TimeSpan ownDelay)
     {
-        var isLate = now - HeardAt > interval * 1.25 || now - Status.Echo > interval * 2.5 || Status.Delay > CacheTiming.Beat + (ownDelay * 4);
+        var isLate = now - HeardAt > interval * 1.25 || now - Status.Echo > interval * 2.5 || IsStarved(ownDelay);
         _lateBeats = ((_lateBeats << 1) | (isLate ? 1U : 0)) & Window;
         QuietBeats = Math.Min(QuietBeats + 1, CacheTiming.HopelessBeats);
     }

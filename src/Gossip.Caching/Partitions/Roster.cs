@@ -172,7 +172,8 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         }
 
         (_told, _sentAt) = (own, _now > _sentAt ? _now : _sentAt + TimeSpan.FromTicks(1));
-        return [.. Peers.Where(static peer => !peer.HasEnded).Select(peer => (peer.Node, Address(own, peer)))];
+        var denied = _vote?.Council.FindDispensable(PoolDelay) ?? 0;
+        return [.. Peers.Where(static peer => !peer.HasEnded).Select(peer => (peer.Node, Address(own, peer, denied)))];
     }
 
     private Peer PeerOf(NodeInstance node) => _peers.TryGetValue(node, out var peer) ? peer : _peers[node] = new(node);
@@ -194,9 +195,9 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         Yielded = _yielded,
     };
 
-    private NodeStatus Address(NodeStatus own, Peer peer)
+    private NodeStatus Address(NodeStatus own, Peer peer, ulong denied)
     {
-        var grants = _vote?.MayGrant(peer.Status.SeatId) == true;
+        var grants = _vote?.MayGrant(peer.Status.SeatId) == true && (Table!.Find(peer.Status.SeatId)!.Bit & denied) == 0;
         peer.GrantedAt = grants && peer.HeardAt > peer.GrantedAt ? peer.HeardAt : peer.GrantedAt;
         var (table, overdue) = (peer.Status.TableId == own.TableId ? null : Table, _now - _beatAt - CacheTiming.Beat);
         return own with { Sent = _sentAt, Echo = peer.Status.Sent, Grants = grants, Weight = _weight, Table = table, Delay = new[] { PoolDelay, overdue }.Max() };

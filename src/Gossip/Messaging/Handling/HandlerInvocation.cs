@@ -27,9 +27,10 @@ internal sealed class HandlerInvocation(
     public OpenRequests Requests { get; } = new(host.TimeProvider);
 
     /// <summary>
-    /// Whether handlers can run without a <see cref="MessageContext"/>. Middleware, traces and hooks need one. False after the node has stopped.
+    /// Whether a handler can run without a <see cref="MessageContext"/>. Middleware, traces and hooks need one. False after the node has stopped.
     /// </summary>
-    public bool MayRunInline => pipeline.IsEmpty && !IsObserved && !stopped.IsCancellationRequested;
+    public bool MayRunInline(int type) => !stopped.IsCancellationRequested
+        && (type == MessageTypeNumber.CacheStatus || (pipeline.IsEmpty && (!IsObserved || type == MessageTypeNumber.CacheCall)));
 
     public void Stop()
     {

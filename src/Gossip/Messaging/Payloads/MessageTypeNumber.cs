@@ -23,6 +23,9 @@ public static class MessageTypeNumber
     /// <summary>These renew the cache's leases five times a second. They get no spans, and nothing moves their handler to the thread pool.</summary>
     internal const int CacheStatus = 120;
 
+    /// <summary>The cache's reads and writes. Only the caller traces them, so that they never wait for the owner's thread pool.</summary>
+    internal const int CacheCall = 125;
+
     /// <summary>Gets the number that stands for a name. Messages, requests and replies can use it, but topics and streams cannot.</summary>
     /// <param name="name">The name, which is case-sensitive. A type without a registration has its full name, or that of Orleans' <c>[Alias]</c>.</param>
     /// <returns>A number above <see cref="Max"/>, which is the same in every process.</returns>

@@ -39,7 +39,7 @@ internal sealed class MessageIntake(
         && handlers.Find(envelope.Type, envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message) is { } handler
         && handler is { Inline: not null, Unfinished: 0 } or { InlineRequest: not null }
         && types.IsKnownCodec(envelope.Codec)
-        && (invocation.MayRunInline || (envelope.Type == MessageTypeNumber.CacheStatus && handler.Inline is not null))
+        && invocation.MayRunInline(envelope.Type)
             ? handler
             : null;
 
