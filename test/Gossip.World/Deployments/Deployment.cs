@@ -59,6 +59,19 @@ internal sealed class Deployment
 
     public NodeProcess StartClient() => Launch(++_lastMachine, null, isClient: true);
 
+    /// <summary>Starts the node of an Orleans client with a cache: a member that never votes, and is on no list.</summary>
+    public NodeProcess StartSite()
+    {
+        var machine = ++_lastMachine;
+        var process = new NodeProcess(World, machine, disk: null, options =>
+        {
+            Configure(options, machine, isClient: false);
+            options.Table = new TableOptions { Votes = false, Founding = TableFounding.Never };
+        });
+        Messages.AddHandlers(process);
+        return process;
+    }
+
     public Instance Add()
     {
         var hasDisk = Layout.Directories == Directories.All || (Layout.Directories == Directories.Some && World.Random.Next(2) == 0);

@@ -18,6 +18,9 @@ internal static class Scripts
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
         ["client-through-rolling-update"] = On(new(3, Seeds: 3), RollBesideClientAsync),
         ["client-outlives-cluster"] = On(new(3, Seeds: 1), ReplaceAllBesideClientAsync),
+        ["site-outlives-seed"] = On(new(1, Seeds: 1), ReplaceAllBesideSiteAsync),
+        ["site-outlives-cluster"] = On(new(3, Seeds: 0), ReplaceAllBesideSiteAsync),
+        ["site-outlives-pods"] = On(Pods.Of(3), ReplaceAllBesideSiteAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
         ["silences-of-three"] = On(new(3, Seeds: 3), Silences.PlayAsync),
@@ -118,6 +121,34 @@ internal static class Scripts
         await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
         cluster.Instances.ForEach(cluster.Replace);
         await Task.WhenAll(cluster.ScaleAsync(3), pause);
+    }
+
+    /// <summary>A front end outlives all silos, and must then use the table of the new ones.</summary>
+    private static async Task ReplaceAllBesideSiteAsync(Deployment cluster)
+    {
+        var site = cluster.StartSite();
+        await cluster.World.PassAsync(3);
+        foreach (var end in new[] { cluster.StopAsync, cluster.CrashAsync })
+        {
+            await site.Node.Table.ReadAllAsync();
+            await Task.WhenAll(cluster.Instances.Select(end));
+            cluster.Instances.ForEach(cluster.Replace);
+            await cluster.ScaleAsync(cluster.Layout.Nodes);
+            await cluster.World.PassAsync(40);
+            if (end == cluster.CrashAsync && cluster.Layout is { IsListedByPlatform: true, ListsAll: false })
+            {
+                await cluster[0].Node.RecoverAsync(); // nothing proves that voters at other addresses have ended
+            }
+
+            await cluster.World.PassAsync(10);
+            var (own, theirs) = (await site.Node.GetTableStatusAsync(), await cluster[0].Node.GetTableStatusAsync());
+            if (!own.HasQuorum || own.Incarnation != theirs.Incarnation)
+            {
+                throw new ViolationException("progress", $"the site: {own.Diagnosis} A silo: {theirs.Diagnosis}");
+            }
+        }
+
+        await site.StopAsync();
     }
 
     /// <summary>The only voter is lost, and no running node has seen it.</summary>
