@@ -11,7 +11,7 @@ namespace Gossip.Hosting;
 
 /// <summary>
 /// Reports whether the node takes part in the cluster. The result is unhealthy if the node is not running. It is degraded if the node has seeds but found
-/// no other member, if UDP is blocked, or if its probes often go unanswered.
+/// no other member, if its own UDP is blocked, or if its probes often go unanswered.
 /// </summary>
 /// <remarks>
 /// If the node has a table (<see cref="GossipOptions.Table"/>), the check also reports whether calls to the table can succeed, judging by local knowledge only.
@@ -133,7 +133,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         }
 
         return node.StoreError is { } storeError ? HealthCheckResult.Degraded($"This node cannot vote. {storeError.Message}", storeError, data)
-            : BlockedUdp.Describe(view) is { } blocked ? HealthCheckResult.Degraded($"{summary} {blocked}", data: data)
+            : view.Local.IsUdpBlocked && BlockedUdp.Describe(view) is { } blocked ? HealthCheckResult.Degraded($"{summary} {blocked}", data: data)
             : score >= DegradedHealthScore
             ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
             : HealthCheckResult.Healthy(summary, data);

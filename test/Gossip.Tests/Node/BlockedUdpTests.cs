@@ -72,6 +72,21 @@ public sealed class BlockedUdpTests
     }
 
     [Fact]
+    public async Task Blocked_member_does_not_degrade_the_others()
+    {
+        using ClosedPort port = new();
+        var dialer = new Forwarding();
+        await using var cluster = new LocalCluster(options => options.Dialer = dialer);
+        await cluster.FormAsync(2);
+        var walled = await cluster.JoinAsync(cluster[0], options => dialer.Hide(options, port));
+        foreach (var node in cluster.Nodes.Take(2))
+        {
+            await Awaiting.UntilAsync(async () => LocalCluster.Sees(node, walled).IsUdpBlocked
+                && (await new GossipHealthCheck(node).CheckHealthAsync(new HealthCheckContext(), Token)).Status == HealthStatus.Healthy);
+        }
+    }
+
+    [Fact]
     [Long]
     public Task Path_follows_the_rules_of_a_firewall() => NetworkNamespace.RunAsync(typeof(BlockedUdpTests), nameof(Behind_a_firewall));
 
@@ -138,7 +153,7 @@ public sealed class BlockedUdpTests
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
             try
             {
-                await socket.ConnectAsync(_real[address!], cancellationToken);
+                await socket.ConnectAsync(_real.GetValueOrDefault(address!, address!), cancellationToken);
                 return new NetworkStream(socket, ownsSocket: true);
             }
             catch
