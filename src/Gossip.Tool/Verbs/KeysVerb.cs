@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Gossip.Tool;
 
-/// <summary>Shows and changes the encryption keys of all members.</summary>
+/// <summary>Shows and changes the encryption keys of all members and clients.</summary>
 internal static class KeysVerb
 {
     private const string StandardInputArgument = "-";
@@ -10,20 +10,20 @@ internal static class KeysVerb
 
     public static Command Create()
     {
-        var verb = new Verb("keys", "Show and change the encryption keys of all members. To rotate keys: add the new key, use it, then remove the old one.");
+        var verb = new Verb("keys", "Show and change the encryption keys of all nodes. To rotate keys: add the new key, use it, then remove the old one.");
         verb.Add(
             new Verb(
                 "list",
-                "List the keys of each member, by id and fingerprint.",
+                "List the keys of each member and client, by id and fingerprint.",
                 static call => PrintAsync(call, keys => keys.ListAsync(call.Token)),
                 "gossip keys list"));
         verb.Add(Generate());
         verb.Add(
-            Change("add", "Add a key to all members, so that they can decrypt with it.", canForce: false, static (keys, key, _, token) =>
+            Change("add", "Add a key to all nodes, so that they can decrypt with it.", canForce: false, static (keys, key, _, token) =>
                 keys.AddEverywhereAsync(key, token), "gossip keys add - < new.key", "install"));
-        verb.Add(Change("use", "Make all members encrypt with a key that they already have.", canForce: true, UseAsync, "gossip keys use - < new.key"));
+        verb.Add(Change("use", "Make all nodes encrypt with a key that they already have.", canForce: true, UseAsync, "gossip keys use - < new.key"));
         verb.Add(
-            Change("remove", "Remove a key from all members.", canForce: true, static (keys, key, force, token) =>
+            Change("remove", "Remove a key from all members and clients.", canForce: true, static (keys, key, force, token) =>
                 keys.RemoveEverywhereAsync(key, force, token), "gossip keys remove a7"));
         return verb;
     }
@@ -58,7 +58,7 @@ internal static class KeysVerb
                 ? "The key or its id. Use - to read standard input"
                 : "The key. Use - to read standard input, which hides the key from other users of the machine",
         };
-        var force = new Option<bool>("--force") { Description = "Proceed even if members do not answer or are not ready. This may cut those members off" };
+        var force = new Option<bool>("--force") { Description = "Proceed even if nodes do not answer or are not ready. This may cut those nodes off" };
         var verb = new Verb(name, description, RunAsync, example)
         {
             key,
@@ -83,7 +83,7 @@ internal static class KeysVerb
     }
 
     /// <summary>
-    /// Makes all members encrypt with a key. The key is first added to the tool's own node, which needs it too but starts with only the configured keys.
+    /// Makes all nodes encrypt with a key. The key is first added to the tool's own node, which needs it too but starts with only the configured keys.
     /// </summary>
     private static Task<KeyChangeResult> UseAsync(GossipKeys keys, string key, bool force, CancellationToken cancellationToken)
     {
@@ -104,7 +104,7 @@ internal static class KeysVerb
     {
         var node = await call.JoinAsync();
         var result = await run(node.Keys);
-        var members = result.Members.Skip(MemberHelpers.IsMember(node) ? 0 : 1); // the first is the tool's own node
+        var members = result.Members.Skip(MemberHelpers.IsMember(node) ? 0 : 1).Concat(result.Clients); // the first is the tool's own node
         call.Output.Table(
             [.. members.Select(static member => new NodeKeys(member.Member.Id, member.Keys, member.Error?.Message))],
             new("NODE", static member => member.Node.DisplayName),

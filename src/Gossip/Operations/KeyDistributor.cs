@@ -14,16 +14,31 @@ internal sealed class KeyDistributor(INodeContext node, MessagingService message
     /// <summary>The reserved message type number for a key change. The reply is a <see cref="KeyReport"/>.</summary>
     public const int KeyChangeMessageType = 32;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public NodeInstance Self => node.Self;
 
     public IReadOnlyList<NodeInstance> Members =>
         [.. node.View.Members.Where(member => member is { IsPresent: true, IsLocal: false }).Select(member => member.Instance)];
 
+    /// <summary>Refuses a request on a node without keys, which can neither authenticate the sender nor encrypt a key.</summary>
+    public static void RefusePlaintext(GossipKeys keys)
+    {
+        if (keys.Primary is null)
+        {
+            throw new AnswerException(Answer.Refused("it has no EncryptionKeys, so the request arrived in plaintext"));
+        }
+    }
+
     /// <summary>Lets other members list the keys, and change them if that is allowed.</summary>
-    public void Serve(GossipKeys keys, bool allowsChanges) =>
+    public void Serve(GossipKeys keys, bool allowsChanges)
+    {
         messages.Handlers.Add(KeyChangeMessageType, MessageVerb.Request, (context, _) => ValueTask.FromResult(HandleRequest(context, keys, allowsChanges)));
+        new ClientKeys(node, messages, this).Serve(keys, allowsChanges);
+    }
+
+    public Task<MemberKeys[]> SendToClientsAsync(KeyRequest request, CancellationToken cancellationToken) =>
+        new ClientKeys(node, messages, this).SendAsync(request, cancellationToken);
 
     public async Task<(KeyReport? Report, GossipException? Error)> SendRequestAsync(
         NodeInstance member, KeyRequest request, CancellationToken cancellationToken)
@@ -50,12 +65,7 @@ internal sealed class KeyDistributor(INodeContext node, MessagingService message
 
     private MessagePayload HandleRequest(MessageContext context, GossipKeys keys, bool allowsChanges)
     {
-        // A node without keys cannot authenticate the sender, and any key in the request has travelled in plaintext.
-        if (keys.Primary is null)
-        {
-            throw new AnswerException(Answer.Refused("it has no EncryptionKeys, so the request arrived in plaintext"));
-        }
-
+        RefusePlaintext(keys);
         if (!KeyRequest.TryRead(context.Payload.Encoded.Span, out var order, out var obstacle))
         {
             throw new AnswerException(Answer.Refused("the key change is malformed"));

@@ -12,17 +12,17 @@ public sealed partial class GossipKeys
     /// </summary>
     private const int MaxConcurrency = 64;
 
-    /// <summary>Lists the keys of all members.</summary>
+    /// <summary>Lists the keys of all members and connected clients.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The keys of each member, by id and fingerprint. A member that does not answer within 5 seconds has an <see cref="MemberKeys.Error"/>.</returns>
     /// <exception cref="GossipKeyException">The node was started without keys.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled.</exception>
     public async Task<KeyChangeResult> ListAsync(CancellationToken cancellationToken = default) =>
-        new(await ListCoreAsync(cancellationToken).ConfigureAwait(false));
+        await SendToAllAsync(GetCluster(), new KeyRequest(KeyAction.List, default), cancellationToken).ConfigureAwait(false);
 
     /// <summary>
-    /// Adds a key on this node and all members: the first step of a key rotation. The members can then decrypt packets that use the key. They do not encrypt
+    /// Adds a key on all members and connected clients: the first step of a key rotation. They can then decrypt packets that use the key. They do not encrypt
     /// with it until you call <see cref="UseEverywhereAsync"/>.
     /// </summary>
     /// <remarks>
@@ -47,12 +47,12 @@ public sealed partial class GossipKeys
         var cluster = GetCluster();
         var added = RingKey.Parse(key);
         UpdateRing(ring => ring.With(added));
-        return SendToAllMembersAsync(cluster, new KeyRequest(KeyAction.Install, added.Fingerprint, added), cancellationToken);
+        return SendToAllAsync(cluster, new KeyRequest(KeyAction.Install, added.Fingerprint, added), cancellationToken);
     }
 
     /// <summary>
-    /// Makes this node and all members encrypt with a key: the second step of a key rotation. A member without the key would be cut off, so the call fails if
-    /// any member lacks it.
+    /// Makes all members and connected clients encrypt with a key: the second step of a key rotation. A node without the key would be cut off, so the call
+    /// fails if any of them lacks it.
     /// </summary>
     /// <param name="keyOrId">The key or its id. This node must have the key.</param>
     /// <param name="force">
@@ -78,23 +78,24 @@ public sealed partial class GossipKeys
         var fingerprint = GossipKeyInfo.FormatFingerprint(key.Fingerprint);
         if (!force)
         {
-            var unready = (await ListCoreAsync(cancellationToken).ConfigureAwait(false))
-                .Where(member => member.Error is not null || !member.AllowsChanges || !HasKey(member, fingerprint)).ToArray();
+            var listed = await ListAsync(cancellationToken).ConfigureAwait(false);
+            var unready = listed.Members.Where(member => member.Error is not null || !member.AllowsChanges || !HasKey(member, fingerprint))
+                .Concat(listed.Clients.Where(client => !client.IsOutOfReach && !HasKey(client, fingerprint))).ToArray();
             ThrowIfAnyUnready(
                 unready,
                 $"Key {key} was not made the primary key",
                 member => !member.AllowsChanges ? "does not allow changes" : "lacks the key",
-                "If a member lacks the key, call AddEverywhereAsync again. If it does not answer, wait for it or stop it. Passing force: "
-                + "true continues anyway, and may cut these members off.");
+                "If a member or client lacks the key, call AddEverywhereAsync again. If it does not answer, wait for it or stop it. Passing force: "
+                + "true continues anyway, and may cut these nodes off.");
         }
 
-        var result = await SendToAllMembersAsync(cluster, new KeyRequest(KeyAction.Use, key.Fingerprint), cancellationToken).ConfigureAwait(false);
+        var result = await SendToAllAsync(cluster, new KeyRequest(KeyAction.Use, key.Fingerprint), cancellationToken).ConfigureAwait(false);
         UpdateRing(ring => ring.Find(key.Id) is { } present && present.Fingerprint == key.Fingerprint ? ring.WithPrimary(present) : ring);
         return WithLocalKeys(result);
     }
 
     /// <summary>
-    /// Removes a key from this node and all members: the last step of a key rotation. Call it only after all packets that were encrypted with the key have
+    /// Removes a key from all members and connected clients: the last step of a key rotation. Call it only after all packets encrypted with the key have
     /// arrived. After <see cref="UseEverywhereAsync"/>, wait a few seconds, or for your longest request timeout if that is longer.
     /// </summary>
     /// <param name="keyOrId">The key or its id. This node or another member must have the key.</param>
@@ -114,8 +115,9 @@ public sealed partial class GossipKeys
     public async Task<KeyChangeResult> RemoveEverywhereAsync(string keyOrId, bool force = false, CancellationToken cancellationToken = default)
     {
         var cluster = GetCluster();
-        var members = await ListCoreAsync(cancellationToken).ConfigureAwait(false);
-        var key = Find(members, keyOrId) ?? throw new GossipKeyException("No member has the key. Call ListAsync to see which keys the members have.");
+        var listed = await ListAsync(cancellationToken).ConfigureAwait(false);
+        MemberKeys[] nodes = [.. listed.Members, .. listed.Clients.Where(static client => !client.IsOutOfReach)];
+        var key = Find(nodes, keyOrId) ?? throw new GossipKeyException("No member has the key. Call ListAsync to see which keys the members have.");
         if (_ring.Primary is { } primary && GossipKeyInfo.FormatFingerprint(primary.Fingerprint) == key.Fingerprint)
         {
             throw new GossipKeyException($"Key {primary} is this node's primary key. Make another key the primary one first, with UseEverywhereAsync.");
@@ -124,16 +126,16 @@ public sealed partial class GossipKeys
         if (!force)
         {
             ThrowIfAnyUnready(
-                [.. members.Where(member =>
+                [.. nodes.Where(member =>
                     member.Error is not null || member.Keys.Any(existing => existing.IsPrimary && existing.Fingerprint == key.Fingerprint))],
                 $"Key {key.Id} was not removed",
                 static _ => "still encrypts with it",
-                "Switch all members to another key with UseEverywhereAsync. If a member does not answer, wait for it or stop it. Passing force: "
-                + "true continues anyway, and may cut these members off.");
+                "Switch all members and clients to another key with UseEverywhereAsync. If one does not answer, wait for it or stop it. Passing force: "
+                + "true continues anyway, and may cut these nodes off.");
         }
 
         Bits128 fingerprint = UInt128.Parse(key.Fingerprint, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
-        var result = await SendToAllMembersAsync(cluster, new KeyRequest(KeyAction.Remove, fingerprint), cancellationToken).ConfigureAwait(false);
+        var result = await SendToAllAsync(cluster, new KeyRequest(KeyAction.Remove, fingerprint), cancellationToken).ConfigureAwait(false);
         UpdateRing(ring => FindByFingerprint(ring, fingerprint) is { } existing && existing != ring.Primary ? ring.Without(existing) : ring);
         return WithLocalKeys(result);
     }
@@ -247,12 +249,20 @@ public sealed partial class GossipKeys
 
     private MemberKeys GetLocalKeys(IKeyCluster cluster) => new(cluster.Self, KeyReport.Describe(_ring), null);
 
-    private KeyChangeResult WithLocalKeys(KeyChangeResult result) => new([GetLocalKeys(GetCluster()), .. result.Members.Skip(1)]);
+    private KeyChangeResult WithLocalKeys(KeyChangeResult result) => new([GetLocalKeys(GetCluster()), .. result.Members.Skip(1)]) { Clients = result.Clients };
 
-    private async Task<MemberKeys[]> ListCoreAsync(CancellationToken cancellationToken) =>
-        [.. (await SendToAllMembersAsync(GetCluster(), new KeyRequest(KeyAction.List, default), cancellationToken).ConfigureAwait(false)).Members];
+    private async Task<KeyChangeResult> SendToAllAsync(IKeyCluster cluster, KeyRequest request, CancellationToken cancellationToken)
+    {
+        var answers = await Task.WhenAll(SendToMembersAsync(cluster, request, cancellationToken), cluster.SendToClientsAsync(request, cancellationToken))
+            .ConfigureAwait(false);
+        var (members, clients) = (answers[0], answers[1]);
 
-    private async Task<KeyChangeResult> SendToAllMembersAsync(IKeyCluster cluster, KeyRequest request, CancellationToken cancellationToken)
+        // A silent member does not list its clients either, and is reported only once.
+        var failed = members.Where(static member => !member.Succeeded).Select(static member => member.Member);
+        return new KeyChangeResult(members) { Clients = [.. clients.ExceptBy(failed, static client => client.Member)] };
+    }
+
+    private async Task<MemberKeys[]> SendToMembersAsync(IKeyCluster cluster, KeyRequest request, CancellationToken cancellationToken)
     {
         var others = cluster.Members;
         var answers = new MemberKeys[others.Count];
@@ -266,6 +276,6 @@ public sealed partial class GossipKeys
                 ? new MemberKeys(member, [], error)
                 : new MemberKeys(member, report.Keys, refusal) { AllowsChanges = report.AllowsChanges };
         }).ConfigureAwait(false);
-        return new KeyChangeResult([GetLocalKeys(cluster), .. answers]);
+        return [GetLocalKeys(cluster), .. answers];
     }
 }

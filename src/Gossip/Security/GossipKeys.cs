@@ -10,7 +10,7 @@ namespace Gossip;
 /// decrypt with any of its keys. Thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>To change the key of a running cluster, follow these steps on any one node:</para>
+/// <para>To change the key of a running cluster, follow these steps on any one node. Each step also reaches the connected clients:</para>
 /// <list type="number">
 /// <item><description>
 /// Add the new key to all members with <see cref="AddEverywhereAsync"/>. In <see cref="GossipOptions.EncryptionKeys"/>, put it after the old key, so that
@@ -25,8 +25,8 @@ namespace Gossip;
 /// <item><description>Remove the old key from all members with <see cref="RemoveEverywhereAsync"/>, and from the options.</description></item>
 /// </list>
 /// <para>
-/// <see cref="Add"/>, <see cref="Use"/> and <see cref="Remove"/> change the keys of this node only. Use them on clients, because the cluster-wide methods
-/// reach only members. Also use them if a key has leaked, because the cluster-wide methods would send the new key encrypted with the leaked one.
+/// <see cref="Add"/>, <see cref="Use"/> and <see cref="Remove"/> change the keys of this node only. Use them if a key has leaked, because the
+/// cluster-wide methods would send the new key encrypted with the leaked one.
 /// </para>
 /// <para>A node drops all packets that are encrypted with a key that it does not have. To sender and receiver, this looks like a network partition.</para>
 /// </remarks>
@@ -201,6 +201,6 @@ public sealed class GossipKeyChangeException : GossipKeyException
     public GossipKeyChangeException(string message, IReadOnlyList<MemberKeys> members)
         : base(message) => Members = members;
 
-    /// <summary>Gets the members that prevented the change, with the keys that they have.</summary>
+    /// <summary>Gets the members and clients that prevented the change, with the keys that they have.</summary>
     public IReadOnlyList<MemberKeys> Members { get; }
 }

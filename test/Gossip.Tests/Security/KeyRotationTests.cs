@@ -262,12 +262,11 @@ public sealed class KeyRotationTests
         await using var client = await GossipNode.StartAsync(options, cancellationToken: Cancellation);
         await Awaiting.UntilAsync(() => cluster.Nodes.All(node => client.View.Find(node.Id) is { State: MemberState.Alive }));
 
-        // It can change keys like any other node, and no node asks it.
+        // It can change keys like any other node, and is not listed as a member.
         Assert.True((await client.Keys.AddEverywhereAsync(SealBench.OtherKey, Cancellation)).Succeeded);
         Assert.Equal(cluster.Nodes.Count(), (await cluster[0].Keys.ListAsync(Cancellation)).Members.Count);
         Assert.True((await cluster[0].Keys.UseEverywhereAsync(SealBench.OtherKey, cancellationToken: Cancellation)).Succeeded);
         await AskAsync();
-        client.Keys.Use(SealBench.OtherKey);
         Assert.True((await cluster[1].Keys.RemoveEverywhereAsync(SealBench.Key, cancellationToken: Cancellation)).Succeeded);
         await AskAsync();
 

@@ -96,6 +96,7 @@ public class WireDocumentTests
             ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), "a", SparesOwnEntries: true).Encode()),
             ("CoordinationChange", OperationFormat.Encode(new WriteStore([], []) { SparesOwnEntries = true })),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
+            ("ClientKeyRequest", WireEncoding.Encode(new ClientKeyRequest(GoldenPackets.A, new byte[1]), ClientKeyRequest.Write)),
             ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
             ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time, Profile = GossipProfile.Lan }).Encode()),
             ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
