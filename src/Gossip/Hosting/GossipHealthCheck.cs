@@ -2,9 +2,12 @@ using System.Globalization;
 using Gossip.Coordination;
 using Gossip.Engine;
 using Gossip.Node;
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
+using Gossip.Security;
 using Gossip.Tables;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.Hosting;
@@ -22,10 +25,12 @@ namespace Gossip.Hosting;
 /// none of these states. A node that has passed the check with a majority is only degraded when it loses that majority, because all nodes would fail
 /// together. Without a <see cref="ReadinessHistory"/>, the check is strict and makes no such exception.
 /// </remarks>
-internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? history = null) : IHealthCheck
+internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? history = null, IConfiguration? configuration = null) : IHealthCheck
 {
     /// <summary>The local health score (0 to 8) at or above which unanswered probes are probably this node's own fault.</summary>
     private const int DegradedHealthScore = 4;
+
+    private static readonly string[] KeySections = ["Gossip:EncryptionKeys", "Orleans:Clustering:EncryptionKeys"];
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -47,6 +52,11 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         var table = node.TableOrNull is null ? null : await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
         var result = await CheckAsync(context, runtime, table, cancellationToken).ConfigureAwait(false);
         var status = result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status;
+        if (ConfiguredKeys.FindProblem(node.Keys.Ring, ReadConfiguredKeys()) is { } problem)
+        {
+            result = new HealthCheckResult(status, $"{result.Description} {problem}", result.Exception, result.Data);
+        }
+
         var (rivalry, role) = FindRivalry(node.View);
         if (table is { IsAvailable: true, IsPreparing: false, Coordination: not { IsPreparing: true } } && rivalry is not { MustStop: true })
         {
@@ -81,6 +91,11 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
             data["lockStoreVotersServing"] = lockStore.Voters.Length - lockStore.MissingVoters;
         }
     }
+
+    /// <summary>Reads the configuration as well as the options, because a reload does not change the node's options.</summary>
+    private string[] ReadConfiguredKeys() => configuration is { } current
+        ? [.. node.Options.EncryptionKeys, .. KeySections.SelectMany(path => TextValue.SplitList(current.GetSection(path), commasOnly: true))]
+        : [.. node.Options.EncryptionKeys];
 
     private HealthCheckResult ReportNoQuorum(HealthCheckContext context, TableStatus status, string description, Dictionary<string, object> data) =>
         history is { StaysReady: true } || (history is { IsWebFarm: true } && !status.HasQuorum)
