@@ -27,7 +27,7 @@ public sealed class GossipStreams : IGossipStreams
     public IDisposable Handle(int type, Func<GossipStream, CancellationToken, Task> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Handlers.Add(MessageTypeNumber.Checked(type), handler);
+        return Handlers.Add(MessageTypeNumber.Checked(type), new StreamHandler(handler));
     }
 
     /// <inheritdoc cref="IGossipStreams.OpenAsync"/>

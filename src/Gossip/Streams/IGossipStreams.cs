@@ -19,7 +19,7 @@ public interface IGossipStreams
     /// handler throws, the stream is aborted, and the other side receives the error. The handler's token is cancelled when the stream is aborted or
     /// the node has stopped.
     /// </param>
-    /// <returns>A registration that removes the handler when it is disposed. Running handlers continue.</returns>
+    /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <exception cref="MessageTypeException">The number is out of range, or already has a handler.</exception>
     IDisposable Handle(int type, Func<IGossipStream, CancellationToken, Task> handler);
 

@@ -7,20 +7,20 @@ namespace Gossip.Streams;
 /// <summary>Holds the handlers for incoming streams, and runs them. Thread-safe.</summary>
 internal sealed class StreamHandlers(INodeContext host, MessagingService messages)
 {
-    private readonly ConcurrentDictionary<int, Func<GossipStream, CancellationToken, Task>> _handlers = new();
+    private readonly ConcurrentDictionary<int, StreamHandler> _handlers = new();
     private readonly AsyncLocal<GossipStream?> _currentStream = new(); // the stream whose handler is running in the current async flow
 
-    public IDisposable Add(int type, Func<GossipStream, CancellationToken, Task> handler) => _handlers.TryAdd(type, handler)
-        ? new Registration(this, new(type, handler))
+    public IDisposable Add(int type, StreamHandler handler) => _handlers.TryAdd(type, handler)
+        ? new Registration(this, messages.Queue, new(type, handler))
         : throw new MessageTypeException($"Stream type {type} already has a handler. Dispose the first registration, or use another type number.");
 
-    public Func<GossipStream, CancellationToken, Task>? Find(int type) => _handlers.GetValueOrDefault(type);
+    public StreamHandler? Find(int type) => _handlers.GetValueOrDefault(type);
 
     /// <summary>Excludes the calling handler from the wait for open streams: a handler that stops the node would otherwise wait for itself.</summary>
     public void ExcludeCaller() => _currentStream.Value?.Slot.ReleaseEarly();
 
     /// <summary>Runs a handler, and then releases its stream. Never throws: an exception from the handler aborts the stream.</summary>
-    public async Task RunAsync(GossipStream stream, Func<GossipStream, CancellationToken, Task> handler)
+    public async Task RunAsync(GossipStream stream, StreamHandler handler)
     {
         _currentStream.Value = stream;
         try
@@ -40,10 +40,11 @@ internal sealed class StreamHandlers(INodeContext host, MessagingService message
 
         await stream.DisposeAsync().ConfigureAwait(false);
         stream.Slot.Release();
+        handler.End(stream.Slot);
     }
 
     /// <summary>Runs a handler through the inbound middleware, which sees the stream as a message without payload.</summary>
-    private async Task HandleAsync(GossipStream stream, Func<GossipStream, CancellationToken, Task> handler)
+    private async Task HandleAsync(GossipStream stream, StreamHandler handler)
     {
         var context = new MessageContext(messages.Types)
         {
@@ -60,14 +61,20 @@ internal sealed class StreamHandlers(INodeContext host, MessagingService message
 
         async ValueTask<MessagePayload> RunAsync(MessageContext context, CancellationToken token)
         {
-            await handler(stream, token).ConfigureAwait(false);
+            await handler.HandleAsync(stream, token).ConfigureAwait(false);
             return default;
         }
     }
 
-    private sealed class Registration(StreamHandlers owner, KeyValuePair<int, Func<GossipStream, CancellationToken, Task>> entry) : IDisposable
+    private sealed class Registration(StreamHandlers owner, HandlerQueue queue, KeyValuePair<int, StreamHandler> entry) : IDisposable, IAsyncDisposable
     {
+        private string Name => $"stream type {entry.Key}";
+
+        public void Dispose() => queue.Wait(Close(), Name);
+
+        public async ValueTask DisposeAsync() => await queue.WaitAsync(Close(), Name).ConfigureAwait(false);
+
         // Removes the pair instead of the key, so that a second Dispose does not remove a later registration.
-        public void Dispose() => owner._handlers.TryRemove(entry);
+        private Task Close() => owner._handlers.TryRemove(entry) ? entry.Value.Close(owner._currentStream.Value?.Slot) : Task.CompletedTask;
     }
 }

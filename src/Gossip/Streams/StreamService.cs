@@ -254,15 +254,22 @@ internal sealed class StreamService : INodeService
 
         var parameters = new StreamParameters(open.Type, open.ReadHeaders(), (StreamCompression)open.Compression, _inputPipe, _outputPipe);
         var slot = new StreamSlot(_quota, sender.Id, holders: 2);
+        if (!handler!.TryBegin(slot))
+        {
+            _quota.Remove(sender.Id);
+            Refuse(sender, address.Sequence, (StreamVerdict.NoHandler, null), connection);
+            return;
+        }
+
         var stream = new GossipStream(link, key, new StreamState(open.Window, _options.Window, isAnswerPending: true), parameters, slot);
         Counters.Accepted.Add();
         link.Add(stream);
         _keepAlive.Start();
-        _ = Task.Run(() => _handlers.RunAsync(stream, handler!));
+        _ = Task.Run(() => _handlers.RunAsync(stream, handler));
     }
 
     /// <summary>Gets the reason to refuse a stream, or null.</summary>
-    private (StreamVerdict Verdict, string? Reason)? FindRefusal(in StreamOpen open, out Func<GossipStream, CancellationToken, Task>? handler)
+    private (StreamVerdict Verdict, string? Reason)? FindRefusal(in StreamOpen open, out StreamHandler? handler)
     {
         handler = null;
         if (open.Address.Target != _host.Self)

@@ -17,6 +17,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.CompletedTask;
+        _end.TrySetResult(); // the disposal waits for the handlers
         _handlers.ForEach(static handler => handler.Dispose());
     }
 
