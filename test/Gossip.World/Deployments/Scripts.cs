@@ -14,6 +14,7 @@ internal static class Scripts
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
         ["cut-link-one-way"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30, isOneWay: true)),
+        ["firewall-rejects-all-but-one"] = On(Firewalls.Eight, Firewalls.RejectAllButOneAsync),
         ["delays-around-cuts"] = On(new(3, Seeds: 3), CutDelays.PlayAsync),
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
         ["client-through-rolling-update"] = On(new(3, Seeds: 3), RollBesideClientAsync),

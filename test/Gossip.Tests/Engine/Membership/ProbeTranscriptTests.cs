@@ -21,7 +21,7 @@ public class ProbeTranscriptTests
     private const string Folder = "test/Gossip.Tests/Engine/Membership/Transcripts";
     private const string Dashes = "----";
 
-    public static TheoryData<string> Names => ["direct", "indirect", "nacks", "refused", "broken", "relay", "accusers", "two-nodes"];
+    public static TheoryData<string> Names => ["direct", "indirect", "nacks", "refused", "firewall", "broken", "relay", "accusers", "two-nodes"];
 
     [Theory]
     [MemberData(nameof(Names))]
@@ -144,7 +144,8 @@ public class ProbeTranscriptTests
                 _asked[to] = probe.Sequence;
                 var about = probe.Target.Id.IsNone || TestNodes.Name(probe.Target.Id) == to ? "" : $" {TestNodes.Name(probe.Target.Id)}";
                 var path = packet.Path == TransmitPath.Stream ? " over a stream" : "";
-                lines.Add($"{first.Kind} #{_sequences[probe.Sequence]}{about} to {to}{path}");
+                var way = probe.Traits == MemberTraits.StreamOnly ? ", for its stream" : "";
+                lines.Add($"{first.Kind} #{_sequences[probe.Sequence]}{about} to {to}{path}{way}");
             }
 
             return [.. lines.Order(StringComparer.Ordinal)];

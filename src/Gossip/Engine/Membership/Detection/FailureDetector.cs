@@ -22,6 +22,7 @@ internal sealed class FailureDetector
     private readonly MembershipRules _rules;
     private readonly ProbeSchedule _schedule;
     private readonly DatagramPaths _paths;
+    private readonly ProbeWitnesses _witnesses;
     private readonly List<Probe> _probes = [];
     private readonly Stack<Probe> _pool = []; // a pool of finished probes, so that constant probing does not allocate
     private readonly List<Member> _helpers = [];
@@ -36,6 +37,7 @@ internal sealed class FailureDetector
         _rules = rules;
         _schedule = schedule;
         _paths = paths;
+        _witnesses = new ProbeWitnesses(context, _probes);
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
         _isHelper = member =>
             member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _indirectTarget && !_helpers.Contains(member);
@@ -120,7 +122,7 @@ internal sealed class FailureDetector
             return;
         }
 
-        if (Find(ack.Sequence) is { } probe && (sender == probe.Target.Id || probe.IndexOfHelper(sender) >= 0))
+        if (Find(ack.Sequence) is { } probe && (sender == probe.Target.Id || probe.IndexOfHelper(sender) >= 0 || probe.Witnesses.Contains(sender)))
         {
             End(probe);
             _context.Options.ProbeCounters.OnAnswered(probe.Target, TimeSpan.FromTicks(_context.Now.Ticks - probe.Started));
@@ -140,6 +142,7 @@ internal sealed class FailureDetector
         {
             probe.Helpers[helper] = (sender, true);
             AddEvidence(probe, sender, EvidenceKind.IndirectProbeFailed);
+            _witnesses.Ask(probe);
         }
     }
 
@@ -155,6 +158,7 @@ internal sealed class FailureDetector
             {
                 probe.StreamFailed = true;
                 AddEvidence(probe, _context.Self.Id, EvidenceKind.StreamProbeRefused);
+                _witnesses.AskForStreams(probe);
                 if (refused)
                 {
                     probe.Refused = true;

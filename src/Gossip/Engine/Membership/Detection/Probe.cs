@@ -25,6 +25,9 @@ internal sealed class Probe(Member target)
     /// <summary>The members that were asked to probe the target, and whether each of them reported that the target did not answer (a nack).</summary>
     public List<(NodeId Id, bool Nacked)> Helpers { get; } = [];
 
+    /// <summary>The members that <see cref="ProbeWitnesses"/> has chosen, which can include helpers. Only their acknowledgements count.</summary>
+    public List<NodeId> Witnesses { get; } = [];
+
     public void Begin(Member member, ulong sequence, long now, long deadline)
     {
         Target = member;
@@ -36,6 +39,7 @@ internal sealed class Probe(Member target)
         StreamFailed = false;
         Refused = false;
         Helpers.Clear();
+        Witnesses.Clear();
     }
 
     public int IndexOfHelper(NodeId id)
