@@ -8,12 +8,12 @@ public sealed class CoordinationUnavailableException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public CoordinationUnavailableException(string message, bool mayHaveHappened)
-        : base(message) => Data[nameof(MayHaveHappened)] = mayHaveHappened;
+        : base(message) => MayHaveHappened = mayHaveHappened;
 
     /// <summary>
     /// Whether the operation may have taken effect, or may still do so. False for reads, and for operations that will certainly never be applied.
     /// </summary>
-    public bool MayHaveHappened => Data[nameof(MayHaveHappened)] is not false; // Orleans passes Data to a grain's caller, but no fields
+    public bool MayHaveHappened { get => Get(missing: true); private init => Set(value); }
 }
 
 /// <summary>Thrown when this node no longer holds the lock.</summary>
@@ -21,10 +21,10 @@ public sealed class LockLostException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public LockLostException(string name, string reason)
-        : base($"The lock '{name}' is lost: {reason} Acquire it again and repeat the work.") => Data[nameof(Name)] = name;
+        : base($"The lock '{name}' is lost: {reason} Acquire it again and repeat the work.") => Name = name;
 
     /// <summary>The name of the lock.</summary>
-    public string Name => Data[nameof(Name)] as string ?? "";
+    public string Name { get => Get(""); private init => Set(value); }
 }
 
 /// <summary>Thrown when other requests for the same lock specify a different number of permits (<see cref="LockOptions.Permits"/>).</summary>
@@ -36,5 +36,5 @@ public sealed class LockTermsException : GossipException
         Name = name;
 
     /// <summary>The name of the lock.</summary>
-    public string Name { get; }
+    public string Name { get => Get(""); private init => Set(value); }
 }

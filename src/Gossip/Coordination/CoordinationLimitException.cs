@@ -14,10 +14,10 @@ public sealed class CoordinationLimitException : GossipException
         : base($"{subject} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
 
     /// <summary>The requested size, in the unit that the message names.</summary>
-    public long Size { get; }
+    public long Size { get => Get(0L); private init => Set(value); }
 
     /// <summary>The limit, in the same unit.</summary>
-    public long Limit { get; }
+    public long Limit { get => Get(0L); private init => Set(value); }
 
     /// <summary>Whether a text that is not empty can be the name of a lock or the key of an entry.</summary>
     internal static bool IsValidName(string name) =>

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip;
 
 /// <summary>Thrown when a message type number or a registration is not valid. The exception message says what to change.</summary>
@@ -37,7 +39,7 @@ public abstract class RequestException : GossipException
         : base(message) => Target = target;
 
     /// <summary>The target of the request. If its id is not in the cluster view, the generation is 0.</summary>
-    public NodeInstance Target { get; }
+    public NodeInstance Target { get => ExceptionText.ToInstance(Get("")); private init => Set(ExceptionText.Of(value)); }
 }
 
 /// <summary>Thrown when the remote handler threw.</summary>
@@ -52,10 +54,10 @@ public sealed class RemoteHandlerException : RequestException
     }
 
     /// <summary>The full name of the remote exception's type, shortened to 256 bytes of UTF-8.</summary>
-    public string RemoteType { get; }
+    public string RemoteType { get => Get(""); private init => Set(value); }
 
     /// <summary>The message of the remote exception, shortened to 2048 bytes of UTF-8.</summary>
-    public string RemoteMessage { get; }
+    public string RemoteMessage { get => Get(""); private init => Set(value); }
 }
 
 /// <summary>Thrown when the other node has no handler for requests or streams of this type.</summary>
@@ -73,7 +75,7 @@ public sealed class NoHandlerException : RequestException
         : base(target, $"{target} has no {verb} handler for type {type}. Add the handler before that node starts, and check the type number.") => Type = type;
 
     /// <summary>The type number.</summary>
-    public int Type { get; }
+    public int Type { get => Get(0); private init => Set(value); }
 }
 
 /// <summary>

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Gossip;
 
 /// <summary>The base class of the library's own exceptions. The message says what went wrong and what to change.</summary>
@@ -22,4 +24,11 @@ public class GossipException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>Reads a property. The result is <paramref name="missing"/> if the exception comes from a version that does not send the property.</summary>
+    private protected T Get<T>(T missing, [CallerMemberName] string property = "") => Data[property] is T value ? value : missing;
+
+    /// <summary>Keeps a property in <see cref="Exception.Data"/>, because Orleans passes that to a grain's caller, but no fields.</summary>
+    /// <remarks>The value must be a string, bool, int or long, which a caller without this library can read.</remarks>
+    private protected void Set(object? value, [CallerMemberName] string property = "") => Data[property] = value;
 }

@@ -30,7 +30,7 @@ public sealed class GossipStateException : GossipException
         : base($"{operation} is not possible while the node is in the {state} state: {Advice(state)}") => State = state;
 
     /// <summary>The state of the node at the time of the call.</summary>
-    public GossipNodeState State { get; }
+    public GossipNodeState State { get => (GossipNodeState)Get(0); private init => Set((int)value); }
 
     private static string Advice(GossipNodeState state) => state switch
     {

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip;
 
 /// <summary>Thrown when a node's options are not valid. The message lists each problem and what to change.</summary>
@@ -10,5 +12,5 @@ public sealed class GossipOptionsException : GossipException
         Failures = failures ?? [];
 
     /// <summary>One message for each problem, which says what to change.</summary>
-    public IReadOnlyList<string> Failures { get; }
+    public IReadOnlyList<string> Failures { get => ExceptionText.Split(Get("")); private init => Set(ExceptionText.Join(value)); }
 }

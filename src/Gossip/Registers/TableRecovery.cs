@@ -117,7 +117,13 @@ public sealed class TableRecoveryException : GossipException
         (Table, Reason) = (table, ReasonOf(cause));
 
     /// <summary>The table's successor, if <see cref="GossipNode.RecoverAsync"/> created one before it failed for the lock store. Otherwise null.</summary>
-    public TableSuccession? Table { get; }
+    public TableSuccession? Table
+    {
+        get => ExceptionText.Split(Get("")) is [var table, var successor, var ordinal, ..]
+            ? new TableSuccession(new Guid(table), new Guid(successor), ExceptionText.ToNumber(ordinal))
+            : null;
+        private init => Set(value is null ? "" : ExceptionText.Join([value.Table.ToString(), value.Successor.ToString(), ExceptionText.Of(value.Ordinal)]));
+    }
 
     private string Reason { get; }
 

@@ -197,10 +197,21 @@ public class GossipKeyException : GossipException
 /// </summary>
 public sealed class GossipKeyChangeException : GossipKeyException
 {
+    private readonly IReadOnlyList<MemberKeys>? _members; // the text lacks the types of the errors
+
     /// <summary>Creates the exception.</summary>
     public GossipKeyChangeException(string message, IReadOnlyList<MemberKeys> members)
         : base(message) => Members = members;
 
     /// <summary>Gets the members and clients that prevented the change, with the keys that they have.</summary>
-    public IReadOnlyList<MemberKeys> Members { get; }
+    /// <remarks>A grain's caller gets each <see cref="MemberKeys.Error"/> as a <see cref="GossipException"/> with the same message.</remarks>
+    public IReadOnlyList<MemberKeys> Members
+    {
+        get => _members ?? MemberKeysText.Read(Get(""));
+        private init
+        {
+            _members = value;
+            Set(MemberKeysText.Write(value));
+        }
+    }
 }

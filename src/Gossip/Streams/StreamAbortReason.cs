@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Streams;
 
 namespace Gossip;
@@ -39,8 +40,8 @@ public sealed class StreamAbortedException : GossipException
     }
 
     /// <summary>Gets the node at the other end.</summary>
-    public NodeInstance Peer { get; }
+    public NodeInstance Peer { get => ExceptionText.ToInstance(Get("")); private init => Set(ExceptionText.Of(value)); }
 
     /// <summary>Gets the reason.</summary>
-    public StreamAbortReason Reason { get; }
+    public StreamAbortReason Reason { get => (StreamAbortReason)Get(0); private init => Set((int)value); }
 }

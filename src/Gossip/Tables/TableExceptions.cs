@@ -10,10 +10,10 @@ public sealed class TableLimitException : GossipException
     /// <summary>
     /// The requested size, in the unit that the message names. For a full table, it is an estimate based on the table that this node last saw.
     /// </summary>
-    public long Size { get; }
+    public long Size { get => Get(0L); private init => Set(value); }
 
     /// <summary>The limit, in the same unit.</summary>
-    public long Limit { get; }
+    public long Limit { get => Get(0L); private init => Set(value); }
 }
 
 /// <summary>
@@ -27,7 +27,7 @@ public sealed class TableRowTerminalException : GossipException
         : base($"The row '{key}' is terminal and cannot become non-terminal again. Insert a new row under another key.") => Key = key;
 
     /// <summary>The key of the row.</summary>
-    public string Key { get; }
+    public string Key { get => Get(""); private init => Set(value); }
 }
 
 /// <summary>Thrown when the table's voters do not recognize an operation, because they run an older version of this library. Nothing was changed.</summary>

@@ -9,11 +9,11 @@ public sealed class TableUnavailableException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableUnavailableException(string message, bool mayHaveHappened)
-        : base(message) => Data[nameof(MayHaveHappened)] = mayHaveHappened;
+        : base(message) => MayHaveHappened = mayHaveHappened;
 
     /// <summary>
     /// Whether the change was sent and its outcome is unknown. It may have taken effect already, or may take effect later. A read shows whether it has taken
     /// effect so far. False for reads, and for changes that will certainly never be applied.
     /// </summary>
-    public bool MayHaveHappened => Data[nameof(MayHaveHappened)] is not false; // Orleans passes Data to a grain's caller, but no fields
+    public bool MayHaveHappened { get => Get(missing: true); private init => Set(value); }
 }

@@ -33,5 +33,5 @@ public sealed class TopicException : GossipException
         Position = position;
 
     /// <summary>The position of the error, as the number of characters before it.</summary>
-    public int Position { get; }
+    public int Position { get => Get(0); private init => Set(value); }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip;
 
@@ -32,7 +33,11 @@ public sealed class SubscribeException : GossipException
     /// The alive members that did not confirm the subscription. On a client, this is the one member that was asked to subscribe on the client's
     /// behalf, or a default value (generation 0) if no member was available.
     /// </summary>
-    public ImmutableArray<NodeInstance> Unanswered { get; }
+    public ImmutableArray<NodeInstance> Unanswered
+    {
+        get => [.. ExceptionText.Split(Get("")).Select(ExceptionText.ToInstance)];
+        private init => Set(ExceptionText.Join(value.Select(ExceptionText.Of)));
+    }
 }
 
 /// <summary>Thrown when a request to a topic has no handler. The request was not handled.</summary>
@@ -44,5 +49,5 @@ public sealed class NoSubscriberException : RequestException
         Topic = topic;
 
     /// <summary>The topic of the request.</summary>
-    public string Topic { get; }
+    public string Topic { get => Get(""); private init => Set(value); }
 }

@@ -10,10 +10,10 @@ public sealed class TableStoreException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableStoreException(TableStoreFailure failure, string message, Exception? innerException = null)
-        : base(message, innerException) => Data[nameof(Failure)] = (int)failure;
+        : base(message, innerException) => Failure = failure;
 
     /// <summary>Gets the reason for the failure. The exception's message explains it and names the remedy.</summary>
-    public TableStoreFailure Failure => (TableStoreFailure)(Data[nameof(Failure)] as int? ?? 0); // Orleans passes Data to a grain's caller, but no fields
+    public TableStoreFailure Failure { get => (TableStoreFailure)Get(0); private init => Set((int)value); }
 
     /// <summary>The details of <see cref="TableStoreFailure.Damaged"/>.</summary>
     internal StoreDamage? Damage { get; init; }

@@ -5,10 +5,10 @@ public sealed class StoreBackupException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public StoreBackupException(StoreBackupFailure failure, string message, Exception? innerException = null)
-        : base(message, innerException) => Data[nameof(Failure)] = (int)failure;
+        : base(message, innerException) => Failure = failure;
 
     /// <summary>The kind of failure.</summary>
-    public StoreBackupFailure Failure => (StoreBackupFailure)(Data[nameof(Failure)] as int? ?? 0); // Orleans passes Data to a grain's caller, but no fields
+    public StoreBackupFailure Failure { get => (StoreBackupFailure)Get(0); private init => Set((int)value); }
 }
 
 /// <summary>The reasons for a <see cref="StoreBackupException"/>.</summary>

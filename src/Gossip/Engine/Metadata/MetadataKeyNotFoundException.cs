@@ -9,5 +9,5 @@ public sealed class MetadataKeyNotFoundException : GossipException
         Key = key;
 
     /// <summary>The missing key.</summary>
-    public string Key { get; }
+    public string Key { get => Get(""); private init => Set(value); }
 }

@@ -12,8 +12,8 @@ public sealed class MetadataLimitException : GossipException
     }
 
     /// <summary>The size or count that the refused change would have produced, in the unit that the message names.</summary>
-    public int Actual { get; }
+    public int Actual { get => Get(0); private init => Set(value); }
 
     /// <summary>The limit, in the same unit as <see cref="Actual"/>.</summary>
-    public int Maximum { get; }
+    public int Maximum { get => Get(0); private init => Set(value); }
 }

@@ -29,5 +29,5 @@ public sealed class TagExpressionException : GossipException
         Position = position;
 
     /// <summary>The position of the error, as the number of characters before it.</summary>
-    public int Position { get; }
+    public int Position { get => Get(0); private init => Set(value); }
 }

@@ -79,5 +79,5 @@ public sealed class GossipJoinException : GossipException
         : base(message) => Failure = failure;
 
     /// <summary>Gets the reason.</summary>
-    public JoinFailure Failure { get; }
+    public JoinFailure Failure { get => (JoinFailure)Get(0); private init => Set((int)value); }
 }
