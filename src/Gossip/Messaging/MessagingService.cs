@@ -8,8 +8,8 @@ namespace Gossip.Messaging;
 /// <summary>Builds the parts of messaging, gives them the packets and views of the node, and stops them in order.</summary>
 internal sealed class MessagingService : INodeService
 {
-    /// <summary>The concurrency limit for the library's own requests. Only the handler that forwards to clients waits for long.</summary>
-    private const int LibraryRequestConcurrency = 4 + ClientForwarder.Concurrency;
+    /// <summary>The concurrency limit for the library's own requests. Only those that forward to clients wait for long: messages, and 16 key changes.</summary>
+    private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency;
 
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
     private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
