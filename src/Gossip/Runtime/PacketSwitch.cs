@@ -68,9 +68,7 @@ internal sealed class PacketSwitch(
     public void OnDisconnected(ITransportConnection connection, Exception? error)
     {
         pump.Links.Remove(connection); // first, so that no service finds a client that is gone
-
-        // The end of an idle second connection says nothing about its peer, and must not make voters replace their coordinator.
-        Tell(new LinkEvent(LinkEventKind.Closed, error is null && connection.WasRedundant ? default : connection.Peer, connection));
+        Tell(new LinkEvent(LinkEventKind.Closed, connection.Peer, connection));
         pump.OnDisconnected(connection, error);
     }
 

@@ -28,8 +28,6 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public NodeId RemoteNode => inner.RemoteNode;
 
-    public bool WasRedundant => inner.WasRedundant;
-
     public bool TrySend(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySend(packet));
 
     public bool TrySendBulk(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendBulk(packet));

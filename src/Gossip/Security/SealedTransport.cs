@@ -164,9 +164,6 @@ internal sealed class SealedTransport : ITransport, ITransportSink
 
     public bool IsReceivingFrom(in NodeEndpoint peer) => _inner.IsReceivingFrom(peer);
 
-    // Wrap would keep an entry for ever if the dial fails.
-    public ITransportConnection? GetBypass(in NodeEndpoint peer) => _inner.GetBypass(peer) is { } bypass ? new SealedConnection(this, bypass) : null;
-
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) =>
         _inner.Disconnect(peer, keep, reason);
 

@@ -60,30 +60,6 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
-    /// <inheritdoc cref="ITransport.GetBypass"/>
-    public StreamConnection? GetBypass(in NodeEndpoint peer)
-    {
-        lock (_gate)
-        {
-            if (_closed || _selected.GetValueOrDefault(peer) is not { IsLoaded: true })
-            {
-                return null;
-            }
-
-            foreach (var other in _running.Keys)
-            {
-                if (other.IsOpen && other.Peer == peer && !other.IsLoaded)
-                {
-                    return other;
-                }
-            }
-
-            var bypass = new StreamConnection(++_lastId, peer, options.Dialer(peer), this) { IsTentative = true };
-            _ = Run(bypass);
-            return bypass;
-        }
-    }
-
     /// <summary>Whether the table has room for another accepted connection.</summary>
     public bool HasRoom
     {
@@ -187,7 +163,6 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
             if (connection.IsOpen)
             {
                 connection.IsOpen = false;
-                connection.WasRedundant = IsRedundant(connection) && _selected.ContainsKey(connection.Peer);
                 Deselect(connection, connection.Peer);
                 Deselect(connection, connection.Dialled);
             }
@@ -290,7 +265,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         _selected.Remove(peer);
         foreach (var other in _running.Keys)
         {
-            if (other != connection && other.IsOpen && !other.IsTentative && (other.Peer == peer || other.Dialled == peer))
+            if (other != connection && other.IsOpen && (other.Peer == peer || other.Dialled == peer))
             {
                 _selected.Add(peer, other);
                 return;

@@ -26,9 +26,6 @@ internal sealed class FrameDecoder(int maxFrameSize) : IDisposable
     /// <summary>Whether all received bytes have been returned as packets. False while a frame is incomplete.</summary>
     public bool IsEmpty => _start == _end;
 
-    /// <summary>The announced length of the next packet, or 0 if that length has not arrived.</summary>
-    public uint NextLength => _end - _start < FrameFormat.LengthSize ? 0 : FrameFormat.ReadLength(_buffer.AsSpan(_start));
-
     /// <summary>Gets the memory to receive into next. Invalidates the packets that <see cref="TryRead"/> has returned.</summary>
     public Memory<byte> GetMemory()
     {

@@ -80,9 +80,6 @@ internal interface ITransportConnection
     /// <summary>The only node that may send packets on this connection, or the default value if any node may.</summary>
     NodeId RemoteNode => default;
 
-    /// <summary>Whether frames to <see cref="Peer"/> used another connection when this one closed.</summary>
-    bool WasRedundant => false;
-
     /// <summary>Queues a frame on this connection. Returns false when the connection is closed or its queue is full.</summary>
     bool TrySend(ReadOnlySpan<byte> packet);
 
@@ -164,12 +161,6 @@ internal interface ITransport : IAsyncDisposable
 
     /// <summary>Whether a frame from a peer is arriving or being handled, so that its later frames have to wait although the link works.</summary>
     bool IsReceivingFrom(in NodeEndpoint peer) => false;
-
-    /// <summary>
-    /// Gets or dials a second connection to a peer, if large frames may hold up the first one. Otherwise returns null. Send only copies on it, because a
-    /// failed dial is not reported: a peer that accepts no new connection may still be running.
-    /// </summary>
-    ITransportConnection? GetBypass(in NodeEndpoint peer) => null;
 
     /// <summary>Sets the peer of an accepted connection, so that frames to <paramref name="peer"/> use it.</summary>
     void BindConnection(ITransportConnection connection, in NodeEndpoint peer);

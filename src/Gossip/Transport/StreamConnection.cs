@@ -17,12 +17,6 @@ internal sealed class StreamConnection : ITransportConnection
     /// <summary>The timestamp of an event that has not happened.</summary>
     private const long Never = long.MinValue;
 
-    /// <summary>The size in bytes from which a write or a frame can delay a probe. It takes 26 ms at 10 Mbit/s.</summary>
-    private const int LoadBytes = 32 * 1024;
-
-    /// <summary>How long a connection counts as loaded. Written bytes can still wait in the buffers of the operating system and of proxies.</summary>
-    private static readonly TimeSpan LoadDuration = TimeSpan.FromMinutes(1);
-
     /// <summary>The longest gap in a frame that still counts as arriving. It allows for two retransmissions by TCP, after 200 and 400 ms.</summary>
     private static readonly TimeSpan MaxReceiveGap = TimeSpan.FromMilliseconds(750);
 
@@ -36,7 +30,6 @@ internal sealed class StreamConnection : ITransportConnection
     private object _peer;
     private Exception? _error;
     private volatile bool _isStopped;
-    private volatile bool _isWritingLoad;
     private bool _established;
     private bool _hasReceivedFrame;
     private bool _isHandlingFrame;
@@ -45,7 +38,6 @@ internal sealed class StreamConnection : ITransportConnection
     private long _partReceivedAt = Never; // Never between frames
     private long _writingSince = Never;
     private long _shutDownAt = Never;
-    private long _loadedAt = Never;
 
     /// <param name="id">A number that is unique in the table.</param>
     /// <param name="dialled">The dialled peer. For an accepted connection, whose peer is not known yet, the default value.</param>
@@ -90,14 +82,6 @@ internal sealed class StreamConnection : ITransportConnection
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
     public bool IsReceiving =>
         Volatile.Read(ref _isHandlingFrame) || (Volatile.Read(ref _partReceivedAt) != Never && !HasExpired(ref _partReceivedAt, MaxReceiveGap));
-
-    /// <summary>Whether a frame or its answer may have to wait behind many bytes.</summary>
-    public bool IsLoaded => _isWritingLoad || (Volatile.Read(ref _loadedAt) != Never && !HasExpired(ref _loadedAt, LoadDuration));
-
-    /// <summary>Whether this is a bypass whose dial has not succeeded. See <see cref="ITransport.GetBypass"/>.</summary>
-    public bool IsTentative { get => field && !IsEstablished; init; }
-
-    public bool WasRedundant { get; set; }
 
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
     public bool IsOpen { get; set; } = true;
@@ -257,7 +241,6 @@ internal sealed class StreamConnection : ITransportConnection
                 _counters.FrameBytesIn.Add(count);
                 await DeliverAsync(decoder).ConfigureAwait(false);
                 Volatile.Write(ref _partReceivedAt, decoder.IsEmpty ? Never : _options.TimeProvider.GetTicks());
-                NoteLoad(decoder.NextLength);
             }
         }
         catch (OperationCanceledException) when (_isStopped)
@@ -313,10 +296,7 @@ internal sealed class StreamConnection : ITransportConnection
                 }
 
                 Volatile.Write(ref _writingSince, _options.TimeProvider.GetTicks());
-                _isWritingLoad = batch.Length >= LoadBytes;
                 await link.SendAsync(batch, _stop.Token).ConfigureAwait(false);
-                NoteLoad(batch.Length);
-                _isWritingLoad = false;
                 CountSentFrames(batch.Span);
                 _queue.Release();
                 Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTicks());
@@ -352,14 +332,6 @@ internal sealed class StreamConnection : ITransportConnection
         ReportUnsent(); // without waiting for the reader, which can be busy for a long time
     }
 
-    private void NoteLoad(long bytes)
-    {
-        if (bytes >= LoadBytes)
-        {
-            Volatile.Write(ref _loadedAt, _options.TimeProvider.GetTicks());
-        }
-    }
-
     private void CountSentFrames(ReadOnlySpan<byte> frames)
     {
         _counters.FrameBytesOut.Add(frames.Length);
@@ -374,7 +346,7 @@ internal sealed class StreamConnection : ITransportConnection
     {
         var error = _error ?? new IOException("The connection was closed.");
         var frames = _queue.TakeUnsent().Span;
-        while (!frames.IsEmpty && !IsTentative)
+        while (!frames.IsEmpty)
         {
             _counters.FramesUndeliverable.Add();
             _sink.OnFrameUndeliverable(Peer, FrameFormat.TakeFirst(ref frames), error);

@@ -47,7 +47,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
     public Pump(ITransport transport, EngineOptions engineOptions, TimeProvider time)
         : base(Scheduler.For(time))
     {
-        Links = new PumpLinks(transport, engineOptions.IsClient);
+        Links = new PumpLinks(transport);
         Clock = new PumpClock(time);
         _engine = new GossipEngine(engineOptions, _outbox);
         _largeFrameThreshold = PacketComposer.MaxFrameSize(engineOptions);

@@ -7,7 +7,7 @@ using Gossip.Wire;
 namespace Gossip.Runtime;
 
 /// <summary>Sends the membership engine's packets, and tracks which node is at the other end of each connection.</summary>
-internal sealed class PumpLinks(ITransport transport, bool isClient) : IClientLinks
+internal sealed class PumpLinks(ITransport transport) : IClientLinks
 {
     private readonly ConcurrentDictionary<long, (ITransportConnection Connection, NodeInstance Peer)> _connections = new();
 
@@ -66,13 +66,6 @@ internal sealed class PumpLinks(ITransport transport, bool isClient) : IClientLi
         foreach (var transmit in outbox.Transmits)
         {
             var packet = outbox.Bytes(transmit);
-
-            // A client keeps to one connection, because a member sends it everything on the latest one.
-            if (!isClient && IsProbeOnConnection(transmit, packet))
-            {
-                _ = transport.GetBypass(transmit.To)?.TrySend(packet);
-            }
-
             switch (transmit.Path)
             {
                 case TransmitPath.Datagram:
@@ -116,13 +109,4 @@ internal sealed class PumpLinks(ITransport transport, bool isClient) : IClientLi
         endpoint,
         connection => _connections.TryGetValue(connection.Id, out var known) && known.Peer != dead,
         new IOException($"Member {dead} is dead."));
-
-    /// <summary>Whether a packet is a probe that shares a connection with messages. Answers need no bypass: they return the way that the probe came.</summary>
-    private bool IsProbeOnConnection(in Transmit transmit, ReadOnlySpan<byte> packet)
-    {
-        var reader = new WireReader(packet[PacketHeader.Size..]);
-        return (transmit.Path == TransmitPath.Stream || (transmit.Path == TransmitPath.Datagram && (transport.StreamOnly || !transmit.To.HasSocket)))
-            && reader.Next()
-            && (MessageKind)reader.Field is MessageKind.Ping or MessageKind.PingRequest;
-    }
 }
