@@ -28,7 +28,8 @@ internal static partial class CacheLog
         }
     }
 
-    [LoggerMessage(900, LogLevel.Warning, "This node has dropped its {Count} entries of the cache, because {Cause}. Check its processor, thread pool and network.")]
+    [LoggerMessage(900, LogLevel.Warning,
+        "This node has dropped its {Count} entries of the cache, because {Cause}. Check its processor, thread pool and network.")]
     private static partial void LostSeat(this ILogger logger, int count, string cause);
 
     [LoggerMessage(901, LogLevel.Warning, "This node stops before it has handed over its cache. Entries without another copy are lost. {Obstacle}")]
@@ -37,10 +38,12 @@ internal static partial class CacheLog
     [LoggerMessage(910, LogLevel.Information, "Table {Number} of the cache has the nodes {Nodes}.")]
     private static partial void NewSeats(this ILogger logger, long number, string nodes);
 
-    [LoggerMessage(911, LogLevel.Warning, "The cache has lost {Count} of its 256 partitions, because all their owners are gone. GossipCache:Copies gives them more.")]
+    [LoggerMessage(911, LogLevel.Warning,
+        "The cache has lost {Count} of its 256 partitions, because all their owners are gone. GossipCache:Copies gives them more.")]
     private static partial void LostPartitions(this ILogger logger, int count);
 
-    [LoggerMessage(912, LogLevel.Warning, "{Node} runs version 0.3, and keeps a cache of its own. It shares no sessions or removals with this node. Upgrade it.")]
+    [LoggerMessage(912, LogLevel.Warning,
+        "{Node} runs version 0.3, and keeps a cache of its own. It shares no sessions or removals with this node. Upgrade it.")]
     public static partial void OldCache(this ILogger logger, string node);
 
     [LoggerMessage(913, LogLevel.Warning, "The cache was split, and this node could not remove all keys that it wrote meanwhile from the other side. "

@@ -47,7 +47,8 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
     {
         Keeper.Change(static roster => roster.Retire());
         var (served, progressAt) = (Entries.CopiesServed, _time.GetTimestamp());
-        while (Keeper.Changed is var changed && !_running.IsCompleted && !Keeper.HasEnded && Keeper.Ask(static roster => roster is { Seat: not null, HasHeir: true }))
+        while (Keeper.Changed is var changed && !_running.IsCompleted && !Keeper.HasEnded
+            && Keeper.Ask(static roster => roster is { Seat: not null, HasHeir: true }))
         {
             (served, progressAt) = Entries.CopiesServed == served ? (served, progressAt) : (Entries.CopiesServed, _time.GetTimestamp());
             if (cancellationToken.IsCancellationRequested || _time.GetElapsedTime(progressAt) >= _timeout)

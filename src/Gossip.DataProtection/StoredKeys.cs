@@ -30,17 +30,13 @@ internal sealed class StoredKeys(IGossipStore store, string? application, ILogge
             entries = await CopyAsync(held.Entries, await ListAsync(Prefix).ConfigureAwait(false), "this instance's memory").ConfigureAwait(false);
         }
 
-        if (former is not null)
-        {
-            entries = await CopyAsync(former.Entries, entries, former.Name).ConfigureAwait(false);
-        }
-        else if (entries.IsEmpty && held.Mark is null && application is not null)
+        if (entries.IsEmpty && held.Mark is null && application is not null)
         {
             // The application may have run without a name, and some of its instances may still do so.
             entries = await CopyAsync(await ListAsync(SharedPrefix).ConfigureAwait(false), entries, SharedPrefix).ConfigureAwait(false);
         }
 
-        return new(mark, entries);
+        return new(mark, former is null ? entries : await CopyAsync(former.Entries, entries, former.Name).ConfigureAwait(false));
     }
 
     /// <summary>Never overwrites: two revocations can have the same name.</summary>

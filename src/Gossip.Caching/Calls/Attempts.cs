@@ -7,22 +7,28 @@ namespace Gossip.Caching;
 internal sealed class Attempts(EntryTable entries, CacheServer server)
 {
     /// <summary>Any value that an owner has is current. A miss counts only if all say so, because each evicts by itself.</summary>
-    public async Task<CacheReply> ReadAsync(CacheLink link, string key, long start)
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<CacheReply> ReadAsync(CacheLink link, string key, long start)
     {
-        var (request, partition) = (link.About(Operation.Read, key), KeySpace.PartitionOf(key));
-        var (owners, result) = (link.Table.In(link.Table.Partitions[partition].Sources).ToList(), CacheReply.Done);
-        for (var i = 0; i < owners.Count; i++)
-        {
-            var reply = await AskAsync(link, owners[(partition + i) % owners.Count], request, start).ConfigureAwait(false);
-            if (!reply.Items.IsEmpty)
-            {
-                return reply;
-            }
+        var (request, owners, seats) = (link.About(Operation.Read, key), link.PartitionOf(key).Sources, link.Table.Seats);
+        var result = owners == 0 ? CacheReply.Refused : CacheReply.Done;
 
-            result = Combine(result, reply);
+        // Each node begins at another seat. That spreads the load, while its own reads share few connections.
+        for (var i = 0; i < seats.Length; i++)
+        {
+            if (seats[(link.Rank + i) % seats.Length] is var seat && (seat.Bit & owners) != 0)
+            {
+                var reply = await AskAsync(link, seat, request, start).ConfigureAwait(false);
+                if (!reply.Items.IsEmpty)
+                {
+                    return reply;
+                }
+
+                result = Combine(result, reply);
+            }
         }
 
-        return owners.Count > 0 ? result : CacheReply.Refused;
+        return result;
     }
 
     /// <summary>Writes at all owners at once, and a tag at all seats. The caller has checked this node's lease.</summary>

@@ -18,7 +18,7 @@ internal sealed class CacheLink
     public CacheLink(PartitionTable table, Seat? own, IGossipMessaging messages, TimeSpan timeout, TimeProvider time)
     {
         (Table, Own, All, _messages, _timeout, _time) = (table, own, table.All, messages, timeout, time);
-        Created = time.GetTimestamp();
+        (Created, Rank) = (time.GetTimestamp(), own is null ? 0 : table.Seats.IndexOf(own));
         foreach (var seat in table.Seats)
         {
             _batchers[seat.Slot] = new(this, seat);
@@ -29,6 +29,8 @@ internal sealed class CacheLink
 
     /// <summary>This node's seat, or null for a guest.</summary>
     public Seat? Own { get; }
+
+    public int Rank { get; }
 
     public ulong OwnBit => Own?.Bit ?? 0;
 

@@ -149,17 +149,27 @@ internal sealed class ClusterCache(
             await Task.Delay(ShortestPause, time, cancellationToken).ConfigureAwait(false);
         }
 
-        _guestSuffix = PartitionTable.MaxSeats + (long)(KeySpace.Mix(keeper.Ask(static roster => roster.Self.Generation)) % (StampStep - PartitionTable.MaxSeats));
+        var generation = keeper.Ask(static roster => roster.Self.Generation);
+        _guestSuffix = PartitionTable.MaxSeats + (long)(KeySpace.Mix(generation) % (StampStep - PartitionTable.MaxSeats));
         _hasStarted = true;
     }
 
     private async ValueTask<CacheItem?> ReadElsewhereAsync(string key, CancellationToken cancellationToken)
     {
         await StartAsync(cancellationToken).ConfigureAwait(false);
-        var start = time.GetTimestamp();
-        var reply = await RepeatAsync(link => _attempts.ReadAsync(link, key, start), start, cancellationToken).ConfigureAwait(false);
-        metrics.CountRead(reply.Items.IsEmpty ? ReadResult.Miss : ReadResult.Remote);
-        return reply.Items is [var item, ..] ? item : null;
+        for (var start = time.GetTimestamp(); ;)
+        {
+            var link = keeper.Usable;
+            var reading = link is null ? new(CacheReply.Refused) : _attempts.ReadAsync(link, key, start);
+            var reply = await (cancellationToken.CanBeCanceled ? new(reading.AsTask().WaitAsync(cancellationToken)) : reading).ConfigureAwait(false);
+            if (reply.Outcome == Outcome.Done)
+            {
+                metrics.CountRead(reply.Items.IsEmpty ? ReadResult.Miss : ReadResult.Remote);
+                return reply.Items is [var item, ..] ? item : null;
+            }
+
+            await PauseAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private void InvalidateHere(string key, bool hasLocalCopies)

@@ -31,8 +31,8 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
     public ulong Others(Func<Peer, bool> condition) => table.Where(seat => seat != own && condition(peerOf(seat.Node)));
 
     /// <summary>Finds the other seats that have said something under this table.</summary>
-    public ulong Saying(Func<NodeStatus, bool> condition) =>
-        table.Where(seat => seat != own && peerOf(seat.Node).Status is var status && (status.TableId, status.SeatId) == (table.Id, seat.Id) && condition(status));
+    public ulong Saying(Func<NodeStatus, bool> condition) => table.Where(seat =>
+        seat != own && peerOf(seat.Node).Status is var status && (status.TableId, status.SeatId) == (table.Id, seat.Id) && condition(status));
 
     public bool IsMajority(ulong seats) => 2 * PartitionTable.CountOf(seats) > table.Seats.Length;
 
@@ -73,8 +73,8 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
     }
 
     /// <summary>Finds the starved seats that no partition depends on. They get no new lease, so the old one runs out while they are judged.</summary>
-    public ulong FindDispensable(TimeSpan ownDelay) =>
-        Others(peer => peer.IsStarved(ownDelay)) is not 0 and var starved && table.Partitions.All(partition => (partition.Readers & ~starved) != 0) ? starved : 0;
+    public ulong FindDispensable(TimeSpan ownDelay) => Others(peer => peer.IsStarved(ownDelay)) is not 0 and var starved
+        && table.Partitions.All(partition => (partition.Readers & ~starved) != 0) ? starved : 0;
 
     /// <summary>Gets the end of the lease that a majority has granted, if this node grants it too.</summary>
     public TimeSpan FindLeaseEnd() => table.Seats.Length == 1 ? TimeSpan.MaxValue

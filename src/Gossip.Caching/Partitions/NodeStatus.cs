@@ -2,7 +2,7 @@ using Gossip.Wire;
 
 namespace Gossip.Caching;
 
-/// <summary>All that a node tells another one, at each beat and at each change. A later status replaces all earlier ones, so none needs to be repeated.</summary>
+/// <summary>All that a node tells another one, at each beat and at each change. A later status replaces all earlier ones, so none is repeated.</summary>
 [WireMessage]
 internal sealed partial record NodeStatus
 {

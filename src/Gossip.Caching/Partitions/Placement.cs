@@ -66,7 +66,7 @@ internal sealed class Placement
             Seats = next.Seats.Add(new(peer.Status.SeatId, peer.Node.Id, peer.Node.Generation, BitOperations.TrailingZeroCount(~next.All))),
         });
 
-    /// <summary>A move takes three tables: the new owner gets the writes and copies, then it takes over the reads, and then the old owner is released.</summary>
+    /// <summary>A move takes three tables: the new owner gets the writes and copies, then it takes over the reads, then the old one is released.</summary>
     private static Partition Advance(Partition partition, ulong owners, ulong filled)
     {
         var writers = partition.Sources | owners;

@@ -199,8 +199,8 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     {
         var grants = _vote?.MayGrant(peer.Status.SeatId) == true && (Table!.Find(peer.Status.SeatId)!.Bit & denied) == 0;
         peer.GrantedAt = grants && peer.HeardAt > peer.GrantedAt ? peer.HeardAt : peer.GrantedAt;
-        var (table, overdue) = (peer.Status.TableId == own.TableId ? null : Table, _now - _beatAt - CacheTiming.Beat);
-        return own with { Sent = _sentAt, Echo = peer.Status.Sent, Grants = grants, Weight = _weight, Table = table, Delay = new[] { PoolDelay, overdue }.Max() };
+        var (table, delay) = (peer.Status.TableId == own.TableId ? null : Table, new[] { PoolDelay, _now - _beatAt - CacheTiming.Beat }.Max());
+        return own with { Sent = _sentAt, Echo = peer.Status.Sent, Grants = grants, Weight = _weight, Table = table, Delay = delay };
     }
 
     /// <summary>Orders caches that meet. One without writes has nothing to lose.</summary>
@@ -220,7 +220,8 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
             Resign(SeatEnd.Expelled, theirs);
         }
         else if (isServing && theirs.Seats[0].Id == peer.Status.SeatId && !theirs.Seats.Any(seat => ours.Has(seat.Id))
-            && (HasLease ? ours.Seats[0] == Seat : UnservedBeats >= CacheTiming.SilentBeats) && Rank(theirs, peer.Status.Weight).CompareTo(Rank(ours, _weight)) > 0)
+            && (HasLease ? ours.Seats[0] == Seat : UnservedBeats >= CacheTiming.SilentBeats)
+            && Rank(theirs, peer.Status.Weight).CompareTo(Rank(ours, _weight)) > 0)
         {
             _yielded = HasLease ? _seatId : _yielded;
             Resign(HasLease ? SeatEnd.Merged : SeatEnd.Expelled, theirs);

@@ -13,7 +13,7 @@ internal static class CacheHealth
     {
         var sick = roster.Peers.Where(peer => peer.IsSuspect && roster.Table?.Seats.Any(seat => seat.Node == peer.Node) != false).ToList();
         var blame = sick.Count == 0 ? null
-            : $"These nodes are slow or silent: {string.Join(", ", sick.Select(static peer => peer.Node.Id.DisplayName))}. 'gossip doctor' looks for the cause.";
+            : $"These nodes are slow or silent: {string.Join(", ", sick.Select(static peer => peer.Node.Id.DisplayName))}. 'gossip doctor' seeks the cause.";
         return roster switch
         {
             { UnservedBeats: >= CacheTiming.LostBeats } => HealthCheckResult.Unhealthy(

@@ -77,8 +77,22 @@ internal sealed class Backplane : IDisposable
     public Task WhenAllKnownAsync() => AtMostAsync(LongWait, static peer => peer.Known.Task);
 
     /// <summary>Gets the nodes that may have unknown recipients. Call it before looking for the known ones.</summary>
-    public List<Doubt> GetDoubts() =>
-        Locked(() => _peers.Values.Select(static peer => peer.Outbox.GetDoubt(peer.Known.Task.IsCompleted)).OfType<Doubt>().ToList());
+    public List<Doubt> GetDoubts()
+    {
+        List<Doubt> doubts = [];
+        lock (Gate)
+        {
+            foreach (var peer in _peers.Values)
+            {
+                if (peer.Outbox.GetDoubt(peer.Known.Task.IsCompleted) is { } doubt)
+                {
+                    doubts.Add(doubt);
+                }
+            }
+        }
+
+        return doubts;
+    }
 
     /// <summary>Changes one of this node's connections. Completes when each node knows of it, or has a <see cref="Doubt"/>.</summary>
     public Task AnnounceAsync(Frame change, LocalClient? client = null)
@@ -252,8 +266,10 @@ internal sealed class Backplane : IDisposable
     private void BeginSession(Peer peer)
     {
         peer.HasSpoken = false;
+        var requests = peer.Outbox?.GetOpenRequests();
         var outbox = peer.Outbox = new Outbox(peer.Instance, ++_lastSession, _messages, _metrics, _logger, _time);
         outbox.Begin(_hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name)).Select(static frame => frame.Encode()).Append(Synced));
+        requests?.ForEach(outbox.AddRequest);
         _ = FollowAsync(peer, outbox);
     }
 

@@ -25,6 +25,7 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
     private readonly Lock _gate = new();
     private readonly Queue<(byte[] Bytes, Doubt? Doubt)> _frames = [];
     private readonly Queue<(long Position, TaskCompletionSource Done)> _flushes = [];
+    private readonly Queue<(long Position, byte[] Frame)> _requests = [];
     private readonly TaskCompletionSource<bool> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _added;
     private long _acknowledged;
@@ -103,6 +104,16 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
         {
             Add(frame);
             _requestsEnd = _added;
+            _requests.Enqueue((_added, frame));
+        }
+    }
+
+    /// <summary>Gets the changes that the node may lack. The next session repeats them, or a removed client would stay in its group.</summary>
+    public List<byte[]> GetOpenRequests()
+    {
+        lock (_gate)
+        {
+            return [.. _requests.Select(static request => request.Frame)];
         }
     }
 
@@ -122,7 +133,7 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
 
             // A node that answers promptly again must not lose messages to a sender that is merely faster.
             var waits = IsBehind ? Backlog >= MaxBytes / 2 && IsPrompt : Backlog >= WaitBytes;
-            return waits ? WithPatienceAsync(FlushAsync()) : Task.CompletedTask;
+            return waits ? WithPatienceAsync(FlushAsync(), sparesPrompt: true) : Backlog >= WaitBytes ? YieldAsync() : Task.CompletedTask;
         }
     }
 
@@ -136,7 +147,7 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
                 End(beginsAnew: true);
             }
 
-            if (Ended.IsCompleted || (doubt is not null && Backlog >= WaitBytes))
+            if (Ended.IsCompleted || (doubt is not null && Backlog >= (_requests.Count > 0 ? MaxBytes : WaitBytes)))
             {
                 return;
             }
@@ -180,12 +191,15 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
         }
     }
 
-    private async Task WithPatienceAsync(Task flush)
+    /// <summary>Senders that never wait could keep the thread pool from reading the node's answers.</summary>
+    private static async Task YieldAsync() => await Task.Yield();
+
+    private async Task WithPatienceAsync(Task flush, bool sparesPrompt = false)
     {
         await flush.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
-            IsBehind |= !flush.IsCompleted;
+            IsBehind |= !flush.IsCompleted && !(sparesPrompt && IsPrompt);
         }
     }
 
@@ -287,6 +301,11 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
     private void Acknowledge(long position)
     {
         _acknowledged = position;
+        while (!Ended.IsCompleted && _requests.TryPeek(out var request) && request.Position <= position)
+        {
+            _requests.Dequeue();
+        }
+
         while (_flushes.TryPeek(out var flush) && flush.Position <= _acknowledged)
         {
             _flushes.Dequeue().Done.SetResult();

@@ -123,7 +123,9 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
                 is { } preparing)
             {
                 var reason = $"This node cannot vote yet. {preparing.Diagnosis}";
-                return table.IsAvailable && !preparing.IsWaitingForNodes ? context.Failed(reason, data: data) : ReportNoQuorum(context, preparing, reason, data);
+                return table.IsAvailable && !preparing.IsWaitingForNodes
+                    ? context.Failed(reason, data: data)
+                    : ReportNoQuorum(context, preparing, reason, data);
             }
 
             var tableResult = await CheckQuorumAsync("The table", table).ConfigureAwait(false);

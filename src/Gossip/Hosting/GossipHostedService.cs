@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -38,8 +39,10 @@ internal sealed class HostedStart(GossipNode node)
 }
 
 /// <summary>Starts and stops the node with the host, unless another component does.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "The token source has no timer.")]
 internal sealed class GossipHostedService : IHostedLifecycleService
 {
+    private readonly CancellationTokenSource _handedOver = new();
     private readonly IServiceProvider _services;
     private readonly ExternalLifecycle? _externalLifecycle;
     private readonly GossipNode? _node;
@@ -60,6 +63,9 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     /// </summary>
     public bool StopsFirst { get; set; }
 
+    /// <summary>Fires before the web server stops, and after the cache has handed over, which may need the web connections.</summary>
+    public CancellationToken PartsHandedOver => _handedOver.Token;
+
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken) =>
@@ -68,7 +74,7 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppingAsync(CancellationToken cancellationToken) =>
-        !StopsFirst ? Task.CompletedTask : _externalLifecycle?.StopAsync(_services, cancellationToken) ?? _node!.StopAsync(cancellationToken);
+        !StopsFirst ? _handedOver.CancelAsync() : _externalLifecycle?.StopAsync(_services, cancellationToken) ?? _node!.StopAsync(cancellationToken);
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -175,7 +175,8 @@ public static class GossipServiceCollectionExtensions
         services.TryAddSingleton<ITableClient>(provider => new InjectedTable(provider.GetRequiredService<GossipNode>()));
         services.TryAddSingleton(static provider => new ReadinessHistory(
             isStrict: false,
-            isWebFarm: provider.GetService<ExternalLifecycle>() is null && provider.GetServices<GossipApplicationPart>().Any(static part => part.Name == "keys")));
+            isWebFarm: provider.GetService<ExternalLifecycle>() is null
+                && provider.GetServices<GossipApplicationPart>().Any(static part => part.Name == "keys")));
         services.AddHealthChecks()
             .AddCheck<GossipHealthCheck>(HealthCheckName, tags: [ReadinessTag])
             .AddCheck<GossipLivenessCheck>(LivenessCheckName, tags: [LivenessTag]);

@@ -31,7 +31,8 @@ public static class GossipClientBuilderExtensions
         // First, so that the user's own value wins.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod)));
         services.AddGossipNode(
-            static (provider, cancellationToken) => provider.GetRequiredService<GossipGatewayListProvider>().StartNodeAsync(cancellationToken), null);
+            static (provider, cancellationToken) => provider.GetRequiredService<GossipGatewayListProvider>().StartNodeAsync(cancellationToken),
+            static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
         services.AddSingleton<GossipGatewayListProvider>();
         services.AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());

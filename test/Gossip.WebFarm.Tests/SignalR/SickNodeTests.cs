@@ -78,12 +78,13 @@ public sealed class SickNodeTests
     }
 
     [Fact]
-    public async Task Full_backlog_is_dropped_without_failing_a_send()
+    public async Task Full_backlog_is_dropped_without_failing_a_send_or_losing_a_change_of_groups()
     {
         await using var script = await HubScript.StartAsync("ab");
-        var client = await script.ConnectAsync("b");
+        var client = await script.ConnectAsync("b", "bob", "secret");
         var stall = new Stall(script.Cluster["b"]);
         await script.ConnectAsync("a", "ann", "red");
+        await script.RunAsync(script["a"].RemoveFromGroupAsync(client.Id, "secret", Token));
         var text = new string('x', 8 << 20);
         for (var i = 0; i < 9; i++)
         {
@@ -93,5 +94,6 @@ public sealed class SickNodeTests
         stall.End();
         await script.Cluster.UntilAsync(() => script.Presence("b").List(group: "red").Count == 1, cancellationToken: Token);
         Assert.Equal("", await script.ReceivedAsync("a", client));
+        Assert.Empty(script.Presence("b").List(group: "secret"));
     }
 }

@@ -75,7 +75,7 @@ public sealed class GossipWebEndpoint
         var hasParts = services.GetService<GossipApplicationPart>() is not null;
         if (lifecycle is null || !((lifecycle.OwnsNode && !hasParts) || node.Options.WebOnly))
         {
-            return new GossipWebEndpoint(node, stopping);
+            return new GossipWebEndpoint(node, hasParts && lifecycle is not null ? lifecycle.PartsHandedOver : stopping);
         }
 
         lifecycle.StopsFirst = true;
