@@ -42,9 +42,9 @@ internal sealed class FarmSide : Side
         if (settings.System is SystemName.Redis or SystemName.RedisWithReplica)
         {
             // WAIT covers the writes of its own connection.
-            IConnectionMultiplexer redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{settings.Ports[0]},asyncTimeout=30000");
+            var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{settings.Ports[0]},asyncTimeout=30000");
             _replicated = settings.System == SystemName.RedisWithReplica ? redis.GetDatabase() : null;
-            builder.Services.AddStackExchangeRedisCache(options => options.ConnectionMultiplexerFactory = () => Task.FromResult(redis)).AddHybridCache();
+            builder.Services.AddStackExchangeRedisCache(options => options.ConnectionMultiplexerFactory = () => Task.FromResult<IConnectionMultiplexer>(redis)).AddHybridCache();
             signalR.AddStackExchangeRedis($"127.0.0.1:{settings.Ports[0]}");
         }
         else
