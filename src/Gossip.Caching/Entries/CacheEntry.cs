@@ -40,6 +40,9 @@ internal sealed class CacheEntry
     /// <summary>A time at which its write had not yet returned. Null if it was computed.</summary>
     public TimeSpan? WrittenAt { get; set; }
 
+    /// <summary>When the call that wrote it here began, at the latest.</summary>
+    public TimeSpan CalledAt => _created - _item.Age;
+
     public TimeSpan Used => _used;
 
     public LinkedListNode<CacheEntry> Node { get; }

@@ -167,10 +167,12 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
             var now = Now;
             foreach (ref readonly var item in tableId == _tableId ? items : [])
             {
-                if (Find(item.Key) is { } existing ? existing.Stamp < item.Stamp : PositionOf(item.Key) <= _tableStart)
+                // A write that came here directly yields only to a concurrent one with a higher stamp, as it does at the other owner.
+                var (existing, writtenAt) = (Find(item.Key), item.Age == default ? default(TimeSpan?) : time.GetElapsedTime(_start, askedAt) - item.Age);
+                if (!(existing?.Stamp >= item.Stamp) && (PositionOf(item.Key) <= _tableStart || writtenAt > existing?.CalledAt))
                 {
                     var kept = IsTagRemoved(item, _tableStart) ? CacheItem.Removal(item.Key) with { Stamp = item.Stamp } : item;
-                    Put(kept, PositionOf(item.Key), now).WrittenAt = item.Age == default ? null : time.GetElapsedTime(_start, askedAt) - item.Age;
+                    Put(kept, PositionOf(item.Key), now).WrittenAt = writtenAt;
                 }
             }
         }

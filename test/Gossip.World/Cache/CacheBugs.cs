@@ -13,7 +13,7 @@ internal static class CacheBugs
         ["skipped-copy"] = Ignore(static request => request is { Operation: Operation.Copy, Partition: < 32 }),
         ["skipped-removal"] = Ignore(static request => request is { Operation: Operation.Write, Items: [{ Key: [KeySpace.Distributed, ..], Value: null }] }),
         ["skipped-invalidation"] = Ignore(static request => request.Operation == Operation.Invalidate),
-        ["long-lease"] = Replace(static node => new HaltingClock(node)),
+        ["long-lease"] = Replace(static node => node.Options.BindAddress!.Contains(".1:", StringComparison.Ordinal) ? new SlowClock(node.Time) : node.Time),
     };
 
     private static Action<IServiceCollection> Ignore(Func<CacheRequest, bool> isIgnored) => Replace(node =>
@@ -31,19 +31,15 @@ internal static class CacheBugs
         return new CacheNode(node, new(), application: "", long.MaxValue, meter, NullLogger.Instance, prepare(node));
     });
 
-    /// <summary>Stands still while its node misses two members, so a lease outlasts a cut.</summary>
-    private sealed class HaltingClock(GossipNode node) : TimeProvider
+    /// <summary>Runs at a tenth of the speed, so its node's lease outlasts the wait of the others.</summary>
+    private sealed class SlowClock(TimeProvider time) : TimeProvider
     {
-        private readonly TimeProvider _time = node.Time;
-        private long _calmAt;
+        public override long TimestampFrequency => time.TimestampFrequency;
 
-        public override long TimestampFrequency => _time.TimestampFrequency;
+        public override long GetTimestamp() => time.GetTimestamp() / 10;
 
-        public override long GetTimestamp() =>
-            node.View.Members.Count(static member => member.State is MemberState.Suspect or MemberState.Dead) >= 2 ? _calmAt : _calmAt = _time.GetTimestamp();
+        public override DateTimeOffset GetUtcNow() => time.GetUtcNow();
 
-        public override DateTimeOffset GetUtcNow() => _time.GetUtcNow();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => _time.CreateTimer(callback, state, dueTime, period);
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => time.CreateTimer(callback, state, dueTime, period);
     }
 }

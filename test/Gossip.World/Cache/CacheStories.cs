@@ -29,7 +29,7 @@ internal static class CacheStories
         ["older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10)),
         ["younger-of-two-pauses"] = On(2, Slow, static farm => farm.PauseAsync(farm[1], 10)),
         ["two-are-split"] = On(2, 5.5, SplitAsync),
-        ["four-are-split"] = On(4, 5.5, static farm => farm.SplitAsync([farm[1], farm[2]], 10), copies: 3),
+        ["four-are-split"] = On(4, 5.5, static farm => HalveAsync(farm, [farm[1], farm[2]]), copies: 3),
         ["all-are-slow"] = On(3, patience: null, static farm => Task.WhenAll(farm.Running.Select(process => farm.ThrottleAsync(process, 10)))),
         ["sign-out-behind-waiting-write"] = On(3, Slow, SignOutBehindWriteAsync),
         ["write-before-pause"] = On(3, Slow, WriteBeforePauseAsync),
@@ -64,7 +64,7 @@ internal static class CacheStories
     {
         var farm = new Farm(world) { Plant = plant };
         await farm.StartAsync(3);
-        await farm.CutOffAsync(farm[0], 10);
+        await farm.CutOffAsync(farm.Running[0], 10);
         await farm.RollAsync();
         await farm.SettleAsync();
     }
@@ -104,12 +104,18 @@ internal static class CacheStories
         await farm.StopAsync(old);
     }
 
+    private static async Task HalveAsync(Farm farm, List<NodeProcess> half)
+    {
+        await farm.SplitAsync(half, 10);
+        farm.Users.Patience = null; // either half may yield now, and its writes under way must not be carried over
+    }
+
     /// <summary>Each half signs another user out. Both must stay so, and a third user must stay signed in.</summary>
     private static async Task SplitAsync(Farm farm)
     {
         var (one, other, users) = (farm[0].Get<IDistributedCache>(), farm[1].Get<IDistributedCache>(), new[] { "ann", "bob", "cy" });
         await Task.WhenAll(users.Select(user => one.SetStringAsync(user, user)));
-        await Task.WhenAll(farm.CutOffAsync(farm[0], 10), one.RemoveAsync("ann"), other.RemoveAsync("bob"));
+        await Task.WhenAll(HalveAsync(farm, [farm[0]]), one.RemoveAsync("ann"), other.RemoveAsync("bob"));
         await farm.World.PassAsync(8);
         Demand(await Task.WhenAll(users.Select(user => one.GetStringAsync(user))) is [null, null, "cy"], "the halves' removals were not merged");
     }

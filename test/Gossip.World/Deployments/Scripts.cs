@@ -138,7 +138,15 @@ internal static class Scripts
             await cluster.World.PassAsync(40);
             if (end == cluster.CrashAsync && cluster.Layout is { IsListedByPlatform: true, ListsAll: false })
             {
-                await cluster[0].Node.RecoverAsync(); // nothing proves that voters at other addresses have ended
+                // Nothing proves that voters at other addresses have ended, so no second table may arise until all nodes stop.
+                if ((await cluster[0].Node.GetTableStatusAsync()).HasQuorum)
+                {
+                    throw new ViolationException("one table", "new silos went on without the voters that the site knows");
+                }
+
+                await Task.WhenAll([site.StopAsync(), .. cluster.Instances.Select(cluster.StopAsync)]);
+                await cluster.ScaleAsync(cluster.Layout.Nodes);
+                site = cluster.StartSite();
             }
 
             await cluster.World.PassAsync(10);
