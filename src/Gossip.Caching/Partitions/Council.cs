@@ -60,9 +60,9 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
     }
 
     /// <summary>Finds the seats that have ended, or that half of the running ones suspect. Two halves that hear and blame each other prove nothing.</summary>
-    public ulong FindSick()
+    public ulong FindSick(ulong suspects)
     {
-        var (ended, heard, suspects) = (Ended, Others(static peer => peer.IsHeard), Others(static peer => peer.IsSuspect));
+        var (ended, heard) = (Ended, Others(static peer => peer.IsHeard));
         var (running, blaming) = (PartitionTable.CountOf(table.All & ~ended), heard & Saying(status => (status.Suspects & own.Bit) != 0));
         var accused = Statuses.Aggregate(suspects, static (all, status) => all | status.Suspects);
         return ended | table.Where(seat => (accused & seat.Bit) != 0 && 2 * CountAccusers(seat) >= running + ((blaming & suspects & seat.Bit) != 0 ? 1 : 0)

@@ -11,7 +11,7 @@ internal sealed class Placement
     /// <summary>Returns null if the table should stay as it is.</summary>
     public PartitionTable? Plan(Council council, NodeStatus own, IEnumerable<Peer> peers)
     {
-        var (table, sick, filled) = (council.Table, council.FindSick(), Saying(static status => status.IsFilled));
+        var (table, sick, filled) = (council.Table, council.FindSick(own.Suspects), Saying(static status => status.IsFilled));
         if (FindExpelled(council, sick, filled) is not 0 and var expelled)
         {
             // Without a majority, all silent seats go at once. Otherwise the halves of a split could keep each other in different tables.

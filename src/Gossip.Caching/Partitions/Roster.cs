@@ -172,7 +172,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         }
 
         (_told, _sentAt) = (own, _now > _sentAt ? _now : _sentAt + TimeSpan.FromTicks(1));
-        var denied = _vote?.Council.FindDispensable(PoolDelay) ?? 0;
+        var denied = _isStopping ? 0 : _vote?.Council.FindDispensable(PoolDelay) ?? 0;
         return [.. Peers.Where(static peer => !peer.HasEnded).Select(peer => (peer.Node, Address(own, peer, denied)))];
     }
 
@@ -186,7 +186,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         Promised = _vote?.Promised ?? 0,
         Proposed = _vote?.Proposed,
         Accepted = _vote?.Accepted,
-        Suspects = _vote?.Council.Others(static peer => peer.IsSuspect) ?? 0,
+        Suspects = _vote?.Council.Others(peer => _isStopping ? peer.IsSilent : peer.IsSuspect) ?? 0, // its heirs are slow because they copy
         HasLease = HasLease,
         IsFilled = _filledTable == Table?.Id,
         IsStopping = _isStopping,

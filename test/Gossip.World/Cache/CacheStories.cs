@@ -23,6 +23,7 @@ internal static class CacheStories
         ["rolling"] = On(3, Quick, static farm => farm.RollAsync()),
         ["rolling-one"] = On(1, Quick, static farm => farm.RollAsync()),
         ["all-at-once"] = On(3, Quick, ReplaceAllAsync),
+        ["slow-heir"] = On(3, patience: null, HandOverToSlowAsync),
         ["five-to-two"] = On(5, Quick, static farm => farm.StopAsync(farm[0], farm[1], farm[2])),
         ["two-of-three-crash"] = On(3, Slow, static farm => Task.WhenAll(new[] { farm[0], farm[1] }.Select(sick => farm.CrashAsync(sick, 5)))),
         ["older-of-two-crashes"] = On(2, Slow, static farm => farm.CrashAsync(farm[0], 5)),
@@ -102,6 +103,16 @@ internal static class CacheStories
         var old = farm.Running;
         await farm.AddAsync(3);
         await farm.StopAsync(old);
+    }
+
+    /// <summary>A node that loses its seat drops what it has copied, and the handover begins anew.</summary>
+    private static async Task HandOverToSlowAsync(Farm farm)
+    {
+        var old = farm.Running;
+        await farm.AddAsync();
+        var (heir, keeper) = (farm.Running[^1], farm.Running[^1].Get<CacheNode>().Keeper);
+        await Task.WhenAll(farm.ThrottleAsync(heir, 6), farm.StopAsync(old));
+        Demand(keeper.Ask(static roster => roster.LastSeatEnd) is null, "stopping nodes have unseated their heir");
     }
 
     private static async Task HalveAsync(Farm farm, List<NodeProcess> half)
