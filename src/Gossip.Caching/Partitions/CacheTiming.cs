@@ -1,6 +1,6 @@
 namespace Gossip.Caching;
 
-/// <summary>The times of the cache's protocol. A node judges others by counting its own beats, so its own pause accuses nobody.</summary>
+/// <summary>The cache's times. A node judges others by counting its own beats, so it does not take its own pause for their silence.</summary>
 internal static class CacheTiming
 {
     /// <summary>The beats without a status after which a node counts as silent: 2 s.</summary>

@@ -80,7 +80,7 @@ internal sealed class Peer(NodeInstance node)
         (Status, HeardAt, QuietBeats) = (status, now, 0);
     }
 
-    /// <summary>A peer is late only in comparison with this node, so a farm that is busy all over accuses nobody.</summary>
+    /// <summary>A peer is late only in comparison with this node, so equally busy nodes do not count as slow.</summary>
     public void OnBeat(TimeSpan now, TimeSpan interval, TimeSpan ownDelay)
     {
         var isLate = now - HeardAt > interval * 1.25 || now - Status.Echo > interval * 2.5 || IsStarved(ownDelay);
