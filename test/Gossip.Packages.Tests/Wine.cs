@@ -36,6 +36,15 @@ public sealed class Wine : IAsyncDisposable
 
     internal TestProcess Start(string program, params string[] arguments) => TestProcess.Start(Command("wine", [Path.Combine(_programs, $"{program}.exe"), .. arguments]));
 
+    /// <summary>
+    /// Starts Wine's server anew. Now and then it keeps the UDP socket of a program that Linux has killed, and with it the port. Windows frees both.
+    /// </summary>
+    internal async Task RebootAsync()
+    {
+        await TestProcess.RunAsync(Command("sh", "-c", "wineserver -k; wineserver -w"));
+        await BootAsync();
+    }
+
     private ProcessStartInfo Command(string program, params string[] arguments) => new(program, arguments)
     {
         WorkingDirectory = _programs,

@@ -40,9 +40,11 @@ public sealed class WineTests(Wine wine) : IClassFixture<Wine>
         // With no node left, the value can come only from a directory.
         await KillAsync(second);
         await KillAsync(third);
+        await wine.RebootAsync();
         await using var firstAgain = Start(0);
         await using var secondAgain = Start(1);
         Assert.Equal(id, await AskAsync(firstAgain, "id"));
+        Assert.Equal("Windows", await AskAsync(secondAgain, "system"));
         Assert.Equal("green", await AskAsync(firstAgain, "get colour"));
 
         TestProcess Start(int index) => wine.Start("Voter", [$@"C:\data\node {index}", addresses[index], .. addresses]);
@@ -53,7 +55,9 @@ public sealed class WineTests(Wine wine) : IClassFixture<Wine>
     private static async Task<string> AskAsync(TestProcess node, string command)
     {
         await node.WriteLineAsync(command);
-        return await node.ReadLineAsync();
+        var answer = await node.ReadLineAsync();
+        Assert.False(answer.StartsWith("Unhandled exception", StringComparison.Ordinal), node.Output); // printed by Wine's debugger
+        return answer;
     }
 
     private static Task<int> KillAsync(TestProcess node)
