@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Everyday.Bench.Sides;
+using Gossip.Bench.Machine;
 
 namespace Everyday.Bench;
 
@@ -47,6 +48,7 @@ internal static class Agent
             {
                 ["stop"] => $"{Task.WhenAll(loops).GetAwaiter().GetResult().Sum(static loop => loop.Failed)}",
                 ["slowest"] => $"{Task.WhenAll(loops).GetAwaiter().GetResult().Max(static loop => loop.Slowest).TotalMilliseconds:0}",
+                ["compiled"] => $"{Compiler.Seconds}",
                 ["heap"] => $"{GC.GetTotalMemory(forceFullCollection: true)}",
                 _ => $"{side.Counted} {Stopwatch.GetTimestamp()}",
             });

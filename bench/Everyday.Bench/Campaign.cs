@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using Everyday.Bench.Sides;
+using Gossip.Bench.Machine;
 using Samples;
 
 namespace Everyday.Bench;
@@ -10,12 +11,6 @@ namespace Everyday.Bench;
 internal sealed class Campaign(int runs, Suite suite, CancellationToken token) : IDisposable
 {
     private const int RestartWriters = 4;
-
-    /// <summary>The runtime needs seconds to optimise code while all cores are busy.</summary>
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
-
-    /// <summary>In a farm, three processes do so at once, so the first read and the first write of each system get longer.</summary>
-    private static readonly TimeSpan FarmWarmUp = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan Lead = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Measured = TimeSpan.FromSeconds(1);
@@ -39,7 +34,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
             {
                 for (var i = 0; i < systems.Length; i++)
                 {
-                    rates[i].Add(await MeasureAsync(systems[i], row, run > 0 ? Lead : row is { Work: Work.CacheGet or Work.CacheSet, AtATime: 1 } ? FarmWarmUp : WarmUp));
+                    rates[i].Add(await MeasureAsync(systems[i], row, isFirst: run == 0));
                 }
             }
 
@@ -82,12 +77,14 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }
 
-    private async Task<double> MeasureAsync(SystemName system, Row row, TimeSpan lead)
+    private async Task<double> MeasureAsync(SystemName system, Row row, bool isFirst)
     {
         var agents = _agents.GetValueOrDefault(system) ?? (_agents[system] = await StartAsync(system));
         var counting = row.Receivers == 0 ? agents[..1] : agents[1..(1 + row.Receivers)];
         await AskAsync(agents[0], $"start {row.Work} {row.AtATime}");
-        await Task.Delay(lead, token);
+        await (isFirst
+            ? Compiler.WarmUpAsync($"{row.Name}, {system}", async () => (await AskAllAsync(agents, "compiled")).Sum(), () => Task.Delay(Compiler.Step, token))
+            : Task.Delay(Lead, token));
         var before = await Task.WhenAll(counting.Select(CountAsync));
         await Task.Delay(Measured, token);
         var after = await Task.WhenAll(counting.Select(CountAsync));
@@ -103,7 +100,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
     /// <summary>Measures the heaps, and then restarts each voter as soon as the one before it reads again, while another voter writes.</summary>
     private async Task ReportFullStoreAsync(Process[] voters)
     {
-        var heaps = await HeapsAsync(voters);
+        var heaps = await AskAllAsync(voters, "heap");
         Console.WriteLine($"\nThe largest heap of a voter is {heaps.Max() / (1 << 20):0} MiB, or {heaps.Max() / GossipSide.FullBytes:0.0} times the data (goal: at most 4).");
         List<string> restarts = [];
         for (var i = 0; i < voters.Length; i++)
@@ -126,7 +123,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
     private async Task ReportFullCacheAsync(Process[] servers)
     {
         const int Copies = 2;
-        var before = await HeapsAsync(servers);
+        var before = await AskAllAsync(servers, "heap");
         var end = (await CountAsync(servers[0])).Count + (10L * FarmSide.CacheBudget * servers.Length / Copies / FarmSide.ValueSize);
         await AskAsync(servers[0], $"start {Work.CacheFill} 64");
         while ((await CountAsync(servers[0])).Count < end)
@@ -135,12 +132,12 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
         }
 
         _failures += long.Parse(await AskAsync(servers[0], "stop"), CultureInfo.InvariantCulture);
-        var growth = (await HeapsAsync(servers)).Zip(before, static (to, from) => to - from).Max();
+        var growth = (await AskAllAsync(servers, "heap")).Zip(before, static (to, from) => to - from).Max();
         Console.WriteLine($"\nAfter ten times its budget of {FarmSide.CacheBudget >> 20} MiB, a server's heap has grown by at most {growth / (1 << 20):0.0} MiB.");
     }
 
-    private Task<double[]> HeapsAsync(Process[] agents) =>
-        Task.WhenAll(agents.Select(async agent => double.Parse(await AskAsync(agent, "heap"), CultureInfo.InvariantCulture)));
+    private Task<double[]> AskAllAsync(Process[] agents, string command) =>
+        Task.WhenAll(agents.Select(async agent => double.Parse(await AskAsync(agent, command), CultureInfo.InvariantCulture)));
 
     private async Task<(long Count, long At)> CountAsync(Process agent)
     {

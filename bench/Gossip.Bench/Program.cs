@@ -58,7 +58,7 @@ internal static class Program
 
         if (args is [CodecSpeed.Verb])
         {
-            CodecSpeed.Measure(Console.Out);
+            await CodecSpeed.MeasureAsync(Console.Out);
             return Success;
         }
 

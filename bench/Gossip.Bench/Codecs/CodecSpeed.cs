@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Text.Json.Serialization;
+using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Codecs;
@@ -23,7 +25,7 @@ internal static class CodecSpeed
 
     private static readonly SmallRecord Sample = new(123_456, "resize cat.png", 12.75, IsPaid: true);
 
-    public static void Measure(TextWriter output)
+    public static async Task MeasureAsync(TextWriter output)
     {
         var results = new ResultSet();
         foreach (var codec in (IMessageCodec[])[MessagePackCodec.Default, JsonCodec.Default])
@@ -31,18 +33,27 @@ internal static class CodecSpeed
             var types = new GossipOptions().MessageTypes;
             types.Register(MessageTypeNumber.FirstUser, CodecJson.Default.SmallRecord, codec);
             var payload = types.Encode(Sample).Payload;
-            Measure(results, $"{codec.Name}: write a small record", () => types.Encode(Sample));
-            Measure(results, $"{codec.Name}: read a small record", () => types.Decode<SmallRecord>(payload));
+            await MeasureAsync(results, $"{codec.Name}: write a small record", () => types.Encode(Sample));
+            await MeasureAsync(results, $"{codec.Name}: read a small record", () => types.Decode<SmallRecord>(payload));
         }
 
-        ResultTable.Write(output, results, [$"{Runs} runs of {Rounds:N0} operations each, after one run for warm-up."], peer: true);
+        ResultTable.Write(output, results, [$"{Runs} runs of {Rounds:N0} operations each, after a warm-up."], peer: true);
     }
 
-    private static void Measure<T>(ResultSet results, string name, Func<T> work)
+    private static async Task MeasureAsync<T>(ResultSet results, string name, Func<T> work)
     {
         Metric time = new(0, name, "ns");
         Metric memory = new(0, $"{name}, allocated", "B");
-        for (var run = 0; run <= Runs; run++)
+        await Compiler.WarmUpAsync(name, static () => Task.FromResult(Compiler.Seconds), () =>
+        {
+            for (var clock = Stopwatch.StartNew(); clock.Elapsed < Compiler.Step;)
+            {
+                _ = work();
+            }
+
+            return Task.CompletedTask;
+        });
+        for (var run = 0; run < Runs; run++)
         {
             var allocated = GC.GetAllocatedBytesForCurrentThread();
             var start = Environment.CpuUsage.TotalTime;
@@ -52,11 +63,8 @@ internal static class CodecSpeed
             }
 
             var elapsed = Environment.CpuUsage.TotalTime - start;
-            if (run > 0)
-            {
-                results.Add(time, 0, Side.Ours, elapsed.TotalNanoseconds / Rounds);
-                results.Add(memory, 0, Side.Ours, (double)(GC.GetAllocatedBytesForCurrentThread() - allocated) / Rounds);
-            }
+            results.Add(time, 0, Side.Ours, elapsed.TotalNanoseconds / Rounds);
+            results.Add(memory, 0, Side.Ours, (double)(GC.GetAllocatedBytesForCurrentThread() - allocated) / Rounds);
         }
     }
 }

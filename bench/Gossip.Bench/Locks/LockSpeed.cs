@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 using Gossip.Bench.Tables;
 
@@ -10,15 +11,16 @@ internal static class LockSpeed
     private const int Changes = 50;
     private const string Key = "watched";
 
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    public static async Task MeasureTurnsAsync(ILockSide side, Side name, int clients, ResultSet results, CancellationToken cancellationToken)
+    public static async Task MeasureTurnsAsync(ITableSide side, int clients, ResultSet results, CancellationToken cancellationToken)
     {
-        var users = await Task.WhenAll(Enumerable.Range(0, clients).Select(number => side.LockUserAsync(number, cancellationToken)));
-        var (total, all) = (Stopwatch.StartNew(), new Latencies());
-        foreach (var own in await Task.WhenAll(users.Select(user => Task.Run(() => TakeTurnsAsync(user, total, cancellationToken), cancellationToken))))
+        var users = await Task.WhenAll(Enumerable.Range(0, clients).Select(number => side.Locks.LockUserAsync(number, cancellationToken)));
+        var each = await Compiler.RunAsync("turns at a lock", () => side.CompiledAsync(cancellationToken), measured => Task.WhenAll(
+            users.Select(user => Task.Run(() => TakeTurnsAsync(user, measured, cancellationToken), cancellationToken))));
+        var all = new Latencies();
+        foreach (var own in each)
         {
             all.AddRange(own);
         }
@@ -28,18 +30,20 @@ internal static class LockSpeed
             await user.DisposeAsync();
         }
 
-        results.Add(LockMetrics.Turns, clients, name, all.Count / Duration.TotalSeconds);
-        results.Add(LockMetrics.TurnMedian, clients, name, all.Median);
-        results.Add(LockMetrics.TurnWorst, clients, name, all.Worst);
+        results.Add(LockMetrics.Turns, clients, side.Side, all.Count / Duration.TotalSeconds);
+        results.Add(LockMetrics.TurnMedian, clients, side.Side, all.Median);
+        results.Add(LockMetrics.TurnWorst, clients, side.Side, all.Worst);
     }
 
-    public static async Task MeasureAmongHeldAsync(ILockSide side, Side name, int held, ResultSet results, CancellationToken cancellationToken)
+    public static async Task MeasureAmongHeldAsync(ITableSide side, int held, ResultSet results, CancellationToken cancellationToken)
     {
-        await using var user = await side.LockUserAsync(0, cancellationToken);
+        await using var user = await side.Locks.LockUserAsync(0, cancellationToken);
         var locks = new IAsyncDisposable[held];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 32, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, held, parallel, async (i, token) => locks[i] = await user.AcquireAsync($"held-{i}", token));
-        results.Add(LockMetrics.AmongHeld, held, name, (await TakeTurnsAsync(user, Stopwatch.StartNew(), cancellationToken)).Median);
+        var turns = await Compiler.RunAsync(
+            "a lock among held ones", () => side.CompiledAsync(cancellationToken), measured => TakeTurnsAsync(user, measured, cancellationToken));
+        results.Add(LockMetrics.AmongHeld, held, side.Side, turns.Median);
         await Parallel.ForAsync(0, held, parallel, (i, _) => locks[i].DisposeAsync());
     }
 
@@ -79,14 +83,14 @@ internal static class LockSpeed
         }
     }
 
-    private static async Task<Latencies> TakeTurnsAsync(ILockUser user, Stopwatch total, CancellationToken cancellationToken)
+    private static async Task<Latencies> TakeTurnsAsync(ILockUser user, Stopwatch measured, CancellationToken cancellationToken)
     {
         var latencies = new Latencies();
-        while (total.Elapsed < WarmUp + Duration)
+        while (measured.Elapsed < Duration)
         {
             var start = Stopwatch.GetTimestamp();
             await (await user.AcquireAsync("busy", cancellationToken)).DisposeAsync();
-            if (total.Elapsed > WarmUp)
+            if (measured.IsRunning)
             {
                 latencies.AddSince(start);
             }

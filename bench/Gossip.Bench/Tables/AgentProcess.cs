@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Threading.Channels;
 using Gossip.Bench.Clusters;
 
@@ -21,6 +22,12 @@ internal sealed class AgentProcess : IAsyncDisposable
         _process.Command(TableAgent.Status);
         var line = await NextAsync(cancellationToken);
         return TableAgentStatus.Parse(line) ?? throw new MeasurementException($"an agent answered '{line}' instead of its status");
+    }
+
+    public async Task<double> CompiledAsync(CancellationToken cancellationToken)
+    {
+        _process.Command(TableAgent.Compiled);
+        return double.Parse(await NextAsync(cancellationToken), CultureInfo.InvariantCulture);
     }
 
     /// <summary>Lets the process take a lock.</summary>

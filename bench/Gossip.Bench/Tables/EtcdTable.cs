@@ -55,6 +55,8 @@ internal sealed class EtcdTable(string directory) : ITableSide
     public Task ClearAsync(CancellationToken cancellationToken) =>
         _client.PostAsync(Port(0), "kv/deleterange", new { key = EtcdClient.Encode("\0"), range_end = EtcdClient.Encode("\0") }, Patience, cancellationToken);
 
+    public Task<double> CompiledAsync(CancellationToken cancellationToken) => Task.FromResult(Compiler.Seconds);
+
     public ISwapper Swapper(int number) => new KeySwapper(_client, Port(number % Keepers));
 
     public Task<IRowOwner> RowOwnerAsync(int number, CancellationToken cancellationToken) => Task.FromResult<IRowOwner>(new RowOwner(_client, Port(number % Keepers), number));

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Bench.Clusters;
 using Gossip.Bench.Locks;
+using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Tables;
@@ -42,6 +43,9 @@ internal sealed class GossipTable(string directory) : ITableSide
     }
 
     public Task ClearAsync(CancellationToken cancellationToken) => Table.DeleteAllAsync(cancellationToken);
+
+    public async Task<double> CompiledAsync(CancellationToken cancellationToken) =>
+        Compiler.Seconds + (await Task.WhenAll(_agents.Select(agent => agent!.CompiledAsync(cancellationToken)))).Sum();
 
     public ISwapper Swapper(int number) => new RowSwapper(Table);
 

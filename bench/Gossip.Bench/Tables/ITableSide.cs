@@ -13,6 +13,9 @@ internal interface ITableSide : IAsyncDisposable
     /// <summary>Starts the three processes, and waits until they answer.</summary>
     Task StartAsync(CancellationToken cancellationToken);
 
+    /// <summary>Gets the seconds that this process and the three others have spent compiling.</summary>
+    Task<double> CompiledAsync(CancellationToken cancellationToken);
+
     /// <summary>Removes all data.</summary>
     Task ClearAsync(CancellationToken cancellationToken);
 

@@ -20,7 +20,7 @@ internal static class ManyRows
 
     private static async Task<double> MeasureAsync(ITableSide side, int rows, ResultSet results, CancellationToken cancellationToken)
     {
-        var (swaps, cycles) = await SwapSpeed.RunAloneAsync(side.Swapper(0), cancellationToken);
+        var (swaps, cycles) = await SwapSpeed.RunAloneAsync(side, cancellationToken);
         results.Add(TableMetrics.SwapAmongMany, rows, side.Side, swaps.Median);
         results.Add(TableMetrics.CycleAmongMany, rows, side.Side, cycles.Median);
         return swaps.Median;

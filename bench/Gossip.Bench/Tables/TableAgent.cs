@@ -34,6 +34,7 @@ internal static class TableAgent
     public const string Ready = "ready";
     public const string Status = "status";
     public const string Lock = "lock";
+    public const string Compiled = "compiled";
 
     public static async Task<int> RunAsync(TableAgentArguments arguments)
     {
@@ -47,6 +48,10 @@ internal static class TableAgent
             if (line == Status)
             {
                 Console.Out.WriteLine(new TableAgentStatus(await node.GetTableStatusAsync()).ToString());
+            }
+            else if (line == Compiled)
+            {
+                Console.Out.WriteLine(Compiler.Seconds);
             }
             else if (line.Split(' ') is [Lock, var name])
             {

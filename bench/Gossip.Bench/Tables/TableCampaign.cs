@@ -102,12 +102,12 @@ internal sealed class TableCampaign(TableCommandLine command, TextWriter log)
 
             foreach (var clients in command.Only.Contains(Turns) ? LockUsers : [])
             {
-                await LockSpeed.MeasureTurnsAsync(side.Locks, side.Side, clients, _results, cancellationToken);
+                await LockSpeed.MeasureTurnsAsync(side, clients, _results, cancellationToken);
             }
 
             foreach (var held in command.Only.Contains(Turns) ? HeldLocks : [])
             {
-                await LockSpeed.MeasureAmongHeldAsync(side.Locks, side.Side, held, _results, cancellationToken);
+                await LockSpeed.MeasureAmongHeldAsync(side, held, _results, cancellationToken);
             }
 
             foreach (var seconds in command.Only.Contains(Takeover) ? LeaseSeconds : [])

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Gossip.Bench.Machine;
 using Gossip.Bench.Tables;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -21,7 +22,6 @@ internal static class GrainCalls
     private const string Cluster = "calls";
 
     private static readonly int[] AtOnce = [1, 64, 512];
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);
 
     public static async Task<int> MeasureAsync(int runs, CancellationToken cancellationToken)
@@ -50,7 +50,7 @@ internal static class GrainCalls
         return 0;
     }
 
-    /// <summary>Runs the silo until its input ends.</summary>
+    /// <summary>Runs the silo until its input ends, and answers each line with its time of compilation.</summary>
     public static async Task<int> RunSiloAsync(int siloPort, int gatewayPort)
     {
         using var host = SiloHost.BuildForDevelopment(new SiloSettings(Cluster, Cluster, siloPort, gatewayPort, Address: "127.0.0.1:0", Seeds: []), siloPort);
@@ -58,7 +58,7 @@ internal static class GrainCalls
         Console.Out.WriteLine("ready");
         while (await Task.Run(Console.In.ReadLine) is not null)
         {
-            // Its standard input carries no commands. It only shows the end of the parent.
+            Console.Out.WriteLine(Compiler.Seconds);
         }
 
         await host.StopAsync();
@@ -81,7 +81,8 @@ internal static class GrainCalls
         {
             foreach (var atOnce in AtOnce)
             {
-                await CallForAsync(grains, atOnce, WarmUp, cancellationToken);
+                await Compiler.WarmUpAsync(
+                    "grain calls", () => CompiledAsync(silo, cancellationToken), () => CallForAsync(grains, atOnce, Compiler.Step, cancellationToken));
                 var (before, start) = (ProcessorTime(silo), Stopwatch.GetTimestamp());
                 var times = await CallForAsync(grains, atOnce, Duration, cancellationToken);
                 var rate = times.Count / Stopwatch.GetElapsedTime(start).TotalSeconds;
@@ -118,6 +119,13 @@ internal static class GrainCalls
 
             return latencies;
         }
+    }
+
+    private static async Task<double> CompiledAsync(Process silo, CancellationToken cancellationToken)
+    {
+        await silo.StandardInput.WriteLineAsync();
+        var line = await silo.StandardOutput.ReadLineAsync(cancellationToken) ?? throw new IOException("The silo ended during the warm-up.");
+        return Compiler.Seconds + double.Parse(line, CultureInfo.InvariantCulture);
     }
 
     private static TimeSpan ProcessorTime(Process silo)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Gossip.Bench.Machine;
 using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Comparison;
@@ -11,9 +12,6 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     private const int StartingSilos = 10;
     private const int TaggedSilos = 5;
     private const string Grains = "100";
-
-    /// <summary>Five silos on two cores optimise their code for more than a minute.</summary>
-    private const int WarmUps = 10;
 
     /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
@@ -66,14 +64,16 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     {
         await using var site = await Site.CreateAsync();
         await site.StartAsync(TaggedSilos, usesRedis: false, remote: -1, cancellationToken);
-        for (var i = 0; i < WarmUps; i++)
+        await Compiler.WarmUpAsync("a message to five silos", CompiledAsync, async () =>
         {
             await SendAsync(isPeer: false, "64");
             await SendAsync(isPeer: true, "64");
-        }
+        });
 
         await CompareAsync("a message to five silos, 64 at a time, 1/s", isRate: true, (isPeer, _) => SendAsync(isPeer, "64"));
         await CompareAsync("a message to five silos, one at a time, 1/s", isRate: true, (isPeer, _) => SendAsync(isPeer, "1"));
+
+        async Task<double> CompiledAsync() => (await Task.WhenAll(site.Silos.Select(silo => silo.AskAsync<double>(Verb.Compiled, cancellationToken)))).Sum();
 
         Task<double> SendAsync(bool isPeer, string atATime) => site.Silos[0].AskAsync<double>(isPeer ? Verb.CallServices : Verb.SendToTag, cancellationToken, atATime);
     }

@@ -63,6 +63,9 @@ internal static class Verb
     /// <summary>Does the same with calls of a grain service.</summary>
     public const string CallServices = "call-services";
 
+    /// <summary>Returns the seconds that the process has spent compiling.</summary>
+    public const string Compiled = "compiled";
+
     /// <summary>Blocks the thread pool for a number of seconds.</summary>
     public const string Block = "block";
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Gossip;
+using Gossip.Bench.Machine;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Bench.Comparison;
 using Orleans.Placement;
@@ -38,6 +39,7 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.CallAll => (await Task.WhenAll(Enumerable.Range(0, NumberOf(command)).Select(CallUntilAnsweredAsync))).Distinct(StringComparer.Ordinal).Count(),
         Verb.SendToTag => await new PriceSender(services).SendToTagAsync(NumberOf(command)),
         Verb.CallServices => await new PriceSender(services).CallServicesAsync(NumberOf(command)),
+        Verb.Compiled => Compiler.Seconds,
         Verb.Block => BlockThreadPool(TimeSpan.FromSeconds(NumberOf(command))),
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),
     };
