@@ -44,7 +44,7 @@ internal sealed record CommandLine
     /// <summary>Reads the arguments. Returns null, with the problem, when they are invalid.</summary>
     public static CommandLine? Parse(IReadOnlyList<string> arguments, out string error)
     {
-        error = "The command is missing, or its arguments are invalid. Commands: membership, table, messages, codecs, report.";
+        error = "The command is missing, or its arguments are invalid. Commands: membership, table, codecs, report.";
         if (arguments is not ["membership", ..])
         {
             return null;

@@ -1,15 +1,13 @@
 using Gossip.Bench.Agents;
 using Gossip.Bench.Codecs;
 using Gossip.Bench.Measurements;
-using Gossip.Bench.Messages;
 using Gossip.Bench.Reports;
 using Gossip.Bench.Tables;
-// Measures the library beside other systems on one machine: serf for membership, etcd for the table and locks, NATS for messages. It prints a
+// Measures the library beside other systems on one machine: serf for membership, etcd for the table and locks. It prints a
 // table. The option --json of membership also writes the results to a file, and the command report prints such files.
 //
 //   dotnet run -c Release --project bench/Gossip.Bench -- membership --nodes 10,30,60 --runs 5
 //   dotnet run -c Release --project bench/Gossip.Bench -- table
-//   dotnet run -c Release --project bench/Gossip.Bench -- messages
 //   dotnet run -c Release --project bench/Gossip.Bench -- codecs
 //
 // The exit code is 0 even when a target is missed, 1 when a measurement failed, and 2 when the arguments are invalid.
@@ -36,21 +34,6 @@ internal static class Program
             return await TableAgent.RunAsync(TableAgentArguments.Parse(args));
         }
 
-        if (args is [GossipMessageAgent.Verb, _, ..])
-        {
-            return await GossipMessageAgent.RunAsync(args);
-        }
-
-        if (args is [NatsAgent.Verb, _])
-        {
-            return await NatsAgent.RunAsync(args);
-        }
-
-        if (args is [NatsLimitAgent.Verb, _])
-        {
-            return await NatsLimitAgent.RunAsync(args);
-        }
-
         if (args is [ReportVerb, _, ..])
         {
             return Report(args[1..]);
@@ -63,15 +46,13 @@ internal static class Program
         }
 
         var table = args is [TableCommandLine.Verb, ..] ? TableCommandLine.Parse(args) : null;
-        var messages = args is [MessageCommandLine.Verb, ..] ? MessageCommandLine.Parse(args) : null;
         var command = CommandLine.Parse(args, out var error);
-        if (command is null && table is null && messages is null)
+        if (command is null && table is null)
         {
             Console.Error.WriteLine(error);
             Console.Error.WriteLine();
             Console.Error.WriteLine(CommandLine.Usage);
             Console.Error.WriteLine(TableCommandLine.Usage);
-            Console.Error.WriteLine(MessageCommandLine.Usage);
             Console.Error.WriteLine(CodecSpeed.Usage);
             return UsageError;
         }
@@ -94,11 +75,6 @@ internal static class Program
         if (table is not null)
         {
             return await new TableCampaign(table, Console.Out).RunAsync(interrupt.Token) ? Success : Failure;
-        }
-
-        if (messages is not null)
-        {
-            return await new MessageCampaign(messages, Console.Out).RunAsync(interrupt.Token) ? Success : Failure;
         }
 
         var campaign = new MembershipCampaign(command!, Console.Out);

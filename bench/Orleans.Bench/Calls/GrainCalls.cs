@@ -9,10 +9,7 @@ using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Calls;
 
-/// <summary>
-/// Measures how fast grains in another process answer, for comparison with requests of this library (target 11), which are measured in the
-/// same way.
-/// </summary>
+/// <summary>Measures how fast grains in another process answer.</summary>
 internal static class GrainCalls
 {
     /// <summary>The argument that starts this program as the silo with the grains. Its ports follow.</summary>
