@@ -27,6 +27,7 @@ internal static class Agent
         Side side = settings.System switch
         {
             _ when settings.Suite == Suite.Farm => new FarmSide(),
+            SystemName.Floor => new FloorSide(),
             SystemName.Nats => new NatsSide(),
             SystemName.Redis => new RedisSide(),
             SystemName.Etcd => new EtcdSide(),

@@ -25,10 +25,12 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
     public async Task<bool> RunAsync(IEnumerable<Row> rows)
     {
         Console.WriteLine($"Calls a second: median (worst) of {runs} runs on {Environment.ProcessorCount} cores. Ratios are medians of those of each run.\n");
-        Console.WriteLine("| Call | with key and metrics | peer | | ratio | goal | to the same without metrics |\n|---|---:|---|---:|---:|---:|---:|");
+        var hasFloor = suite == Suite.Floors;
+        Console.WriteLine($"| Call | with key and metrics | peer | | ratio | goal | {(hasFloor ? "floor | floor to peer" : "to the same without metrics")} |");
+        Console.WriteLine($"|---|---:|---|---:|---:|---:|---:|{(hasFloor ? "---:|" : "")}");
         foreach (var row in rows)
         {
-            SystemName[] systems = [SystemName.Gossip, SystemName.GossipWithoutMetrics, row.Peer];
+            SystemName[] systems = [SystemName.Gossip, hasFloor ? SystemName.Floor : SystemName.GossipWithoutMetrics, row.Peer];
             List<double>[] rates = [[], [], []];
             for (var run = 0; run < runs; run++)
             {
@@ -38,9 +40,10 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
                 }
             }
 
-            var (ratio, toUnmeasured) = (Median(rates[0].Zip(rates[2], static (a, b) => a / b)), Median(rates[0].Zip(rates[1], static (a, b) => a / b)));
+            var ratio = Ratio(rates[0], rates[2]);
+            var beside = hasFloor ? $"{Describe(rates[1])} | {Ratio(rates[1], rates[2]):0.00}" : $"{Ratio(rates[0], rates[1]):0.00}";
             var goal = row.Goal == 0 ? "" : $"{row.Goal:0.0}{(row.IsMissedBy(ratio) ? " MISSED" : "")}";
-            Console.WriteLine($"| {row.Name} | {Describe(rates[0])} | {row.Peer} | {Describe(rates[2])} | {ratio:0.00} | {goal} | {toUnmeasured:0.00} |");
+            Console.WriteLine($"| {row.Name} | {Describe(rates[0])} | {row.Peer} | {Describe(rates[2])} | {ratio:0.00} | {goal} | {beside} |");
         }
 
         if (_agents.TryGetValue(SystemName.GossipFull, out var full))
@@ -55,6 +58,8 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
 
         Console.WriteLine($"\n{_failures} calls failed.");
         return _failures == 0;
+
+        static double Ratio(List<double> rates, List<double> others) => Median(rates.Zip(others, static (a, b) => a / b));
 
         static string Describe(List<double> rates) => $"{Median(rates):0} ({rates.Min():0})";
     }
@@ -163,7 +168,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
 
         await Servers.WaitAsync(system, ports[0], token).WaitAsync(Patience, token);
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-        var count = system == SystemName.Etcd ? 1 : suite == Suite.Messages ? 4 : 3;
+        var count = system == SystemName.Etcd ? 1 : suite is Suite.Messages or Suite.Floors ? 4 : 3;
         Process[] agents =
         [
             .. Enumerable.Range(0, count).Select(number => Start(

@@ -6,6 +6,7 @@ internal enum Suite
     Messages,
     Store,
     Farm,
+    Floors,
 }
 
 /// <summary>The systems that are measured.</summary>
@@ -17,6 +18,9 @@ internal enum SystemName
 
     /// <summary>The same as <see cref="Gossip"/>, with entries that fill 90 % of the store.</summary>
     GossipFull,
+
+    /// <summary>The same exchange in a minimal program on bare sockets.</summary>
+    Floor,
     Nats,
     Redis,
 
@@ -90,7 +94,13 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
         new("SignalR, to one user, 64 at a time", Work.ToUser, 64, SystemName.Redis, 0.8),
     ];
 
-    public static Row[] Of(Suite suite) => suite == Suite.Store ? Store : suite == Suite.Farm ? Farm : Messages;
+    public static Row[] Of(Suite suite) => suite switch
+    {
+        Suite.Store => Store,
+        Suite.Farm => Farm,
+        Suite.Floors => [.. Messages.Where(static row => row.Work is Work.Publish or Work.PublishToThree or Work.PublishBestEffort or Work.Send)],
+        _ => Messages,
+    };
 
     public bool IsMissedBy(double ratio) => Peer == SystemName.GossipFull ? ratio > Goal : ratio < Goal;
 
