@@ -16,7 +16,11 @@ internal enum TransmitPath
 }
 
 /// <summary>A packet to send. Its bytes are in the outbox.</summary>
-internal readonly record struct Transmit(TransmitPath Path, NodeEndpoint To, long ConnectionId, int Offset, int Length);
+internal readonly record struct Transmit(TransmitPath Path, NodeEndpoint To, long ConnectionId, int Offset, int Length)
+{
+    /// <summary>Whether a copy of the packet may overtake earlier frames on a second connection.</summary>
+    public bool MayBypass { get; init; }
+}
 
 /// <summary>
 /// The output of the gossip engine: packets to send, events, and whether the view changed. The engine's caller owns the outbox, and clears it after each

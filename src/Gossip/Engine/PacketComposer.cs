@@ -104,6 +104,21 @@ internal sealed class PacketComposer(EngineContext context)
         context.Outbox.Commit(path, to, 0, writer.Position);
     }
 
+    /// <summary>
+    /// Lets the probe that was just sent to a member overtake large frames, unless datagrams reach that member. Not every ping may do so: a joining node takes
+    /// an acknowledgement as proof that its earlier frames have arrived.
+    /// </summary>
+    public void AllowBypass(Member member)
+    {
+        var transmits = context.Outbox.Transmits;
+        var lacksUdp = context.Self.StreamOnly || member.StreamOnly || !member.Endpoint.HasSocket
+            || (transmits[^1].Path == TransmitPath.Stream && member.Path.LastAnswer == long.MinValue); // large frames also delay the verdict on a firewall
+        if (lacksUdp && (member.Features & NodeFeatures.ProbeBypass) != NodeFeatures.None && !context.Options.IsClient)
+        {
+            transmits[^1] = transmits[^1] with { MayBypass = true };
+        }
+    }
+
     private WireWriter Begin(int size, byte? version = null)
     {
         var buffer = context.Outbox.Rent(size);

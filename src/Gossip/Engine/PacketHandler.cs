@@ -30,7 +30,8 @@ internal sealed class PacketHandler(
 
     public void Handle(in PacketSource source, ReadOnlySpan<byte> packet)
     {
-        if (!PacketHeader.TryRead(packet, out var header) || header.Kind != PacketKind.Control || header.KeyId != 0)
+        if (!PacketHeader.TryRead(packet, out var header) || header.KeyId != 0
+            || !(header.Kind == PacketKind.Control || (header.Kind == PacketKind.Bypass && source.IsStream)))
         {
             Refused++;
             return;
@@ -267,9 +268,10 @@ internal sealed class PacketHandler(
             return; // the ping is for another node that used to have this address
         }
 
-        if (sender is null && source.IsStream && ClientContact.IsPoll(ping))
+        if (sender is null && source.IsStream && (ClientContact.IsPoll(ping) || ping.Features != NodeFeatures.None))
         {
-            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientPolled) { Subject = from });
+            var kind = ClientContact.IsPoll(ping) ? EngineEventKind.ClientPolled : EngineEventKind.ClientSeen;
+            context.Outbox.Events.Add(new EngineEvent(kind) { Subject = from, Features = ping.Features });
         }
 
         var writer = context.Packets.BeginDatagram();

@@ -140,7 +140,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var buffer = RentSealed(packet);
         try
         {
-            return send(connection, Seal(_streamSealer, key, packet, buffer).Span);
+            var sealer = PacketHeader.HasKind(packet, PacketKind.Bypass) ? _datagramSealer : _streamSealer;
+            return send(connection, Seal(sealer, key, packet, buffer).Span);
         }
         finally
         {
@@ -163,6 +164,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     }
 
     public bool IsReceivingFrom(in NodeEndpoint peer) => _inner.IsReceivingFrom(peer);
+
+    // Wrap would keep an entry for ever if the dial fails.
+    public ITransportConnection? GetBypass(in NodeEndpoint peer) => _inner.GetBypass(peer) is { } bypass ? new SealedConnection(this, bypass) : null;
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) =>
         _inner.Disconnect(peer, keep, reason);
@@ -226,7 +230,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
         try
         {
-            var verdict = Open(_streamOpener, ring, header, packet.Span, buffer);
+            var verdict = Open(header.Kind == PacketKind.Bypass ? _datagramOpener : _streamOpener, ring, header, packet.Span, buffer);
             if (verdict == SealVerdict.Opened)
             {
                 sealedConnection.IsTrusted = true;

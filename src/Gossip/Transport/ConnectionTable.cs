@@ -60,6 +60,30 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
+    /// <inheritdoc cref="ITransport.GetBypass"/>
+    public StreamConnection? GetBypass(in NodeEndpoint peer)
+    {
+        lock (_gate)
+        {
+            if (_closed || _selected.GetValueOrDefault(peer) is not { IsLoaded: true })
+            {
+                return null;
+            }
+
+            foreach (var (other, _) in _running)
+            {
+                if (other.IsBypass && other.IsOpen && other.Dialled == peer)
+                {
+                    return other;
+                }
+            }
+
+            var bypass = new StreamConnection(++_lastId, peer, options.Dialer(peer), this) { IsBypass = true, Peer = default };
+            _ = Run(bypass);
+            return bypass;
+        }
+    }
+
     /// <summary>Whether the table has room for another accepted connection.</summary>
     public bool HasRoom
     {
@@ -189,7 +213,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            connection.CheckTimeouts(IsRedundant(connection));
+            connection.CheckTimeouts(connection.IsBypass || IsRedundant(connection));
         }
     }
 
@@ -265,7 +289,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         _selected.Remove(peer);
         foreach (var other in _running.Keys)
         {
-            if (other != connection && other.IsOpen && (other.Peer == peer || other.Dialled == peer))
+            if (other != connection && other.IsOpen && !other.IsBypass && (other.Peer == peer || other.Dialled == peer))
             {
                 _selected.Add(peer, other);
                 return;

@@ -162,6 +162,12 @@ internal interface ITransport : IAsyncDisposable
     /// <summary>Whether a frame from a peer is arriving or being handled, so that its later frames have to wait although the link works.</summary>
     bool IsReceivingFrom(in NodeEndpoint peer) => false;
 
+    /// <summary>
+    /// Gets or dials a second connection to a peer, if large frames may hold up the first one. Otherwise returns null. Send only copies on it, because lost
+    /// frames are not reported: a peer that accepts no new connection may still be running. It has no <see cref="ITransportConnection.Peer"/>.
+    /// </summary>
+    ITransportConnection? GetBypass(in NodeEndpoint peer) => null;
+
     /// <summary>Sets the peer of an accepted connection, so that frames to <paramref name="peer"/> use it.</summary>
     void BindConnection(ITransportConnection connection, in NodeEndpoint peer);
 

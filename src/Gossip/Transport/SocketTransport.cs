@@ -137,6 +137,8 @@ internal sealed class SocketTransport : ITransport
 
     public bool IsReceivingFrom(in NodeEndpoint peer) => Table.IsReceivingFrom(peer);
 
+    public ITransportConnection? GetBypass(in NodeEndpoint peer) => Table.GetBypass(peer);
+
     public void BindConnection(ITransportConnection connection, in NodeEndpoint peer) => Table.Bind((StreamConnection)connection, peer);
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) => Table.Disconnect(peer, keep, reason);

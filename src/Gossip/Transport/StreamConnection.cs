@@ -17,6 +17,15 @@ internal sealed class StreamConnection : ITransportConnection
     /// <summary>The timestamp of an event that has not happened.</summary>
     private const long Never = long.MinValue;
 
+    /// <summary>The size in bytes from which a write can delay a probe.</summary>
+    private const int LargeWriteBytes = 32 * 1024;
+
+    /// <summary>The time that <see cref="LargeWriteBytes"/> take at 10 Mbit/s.</summary>
+    private static readonly TimeSpan SlowWrite = TimeSpan.FromMilliseconds(26);
+
+    /// <summary>How long a connection counts as loaded. Written bytes can still wait in the buffers of the operating system and of proxies.</summary>
+    private static readonly TimeSpan LoadDuration = TimeSpan.FromMinutes(1);
+
     /// <summary>The longest gap in a frame that still counts as arriving. It allows for two retransmissions by TCP, after 200 and 400 ms.</summary>
     private static readonly TimeSpan MaxReceiveGap = TimeSpan.FromMilliseconds(750);
 
@@ -38,6 +47,7 @@ internal sealed class StreamConnection : ITransportConnection
     private long _partReceivedAt = Never; // Never between frames
     private long _writingSince = Never;
     private long _shutDownAt = Never;
+    private long _largeWriteAt = Never;
 
     /// <param name="id">A number that is unique in the table.</param>
     /// <param name="dialled">The dialled peer. For an accepted connection, whose peer is not known yet, the default value.</param>
@@ -82,6 +92,12 @@ internal sealed class StreamConnection : ITransportConnection
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
     public bool IsReceiving =>
         Volatile.Read(ref _isHandlingFrame) || (Volatile.Read(ref _partReceivedAt) != Never && !HasExpired(ref _partReceivedAt, MaxReceiveGap));
+
+    /// <summary>Whether a frame or its answer may have to wait behind many bytes.</summary>
+    public bool IsLoaded => HasExpired(ref _writingSince, SlowWrite) || IsRecentLoad(ref _largeWriteAt) || IsRecentLoad(ref _partReceivedAt);
+
+    /// <summary>Whether <see cref="ITransport.GetBypass"/> dialled this connection.</summary>
+    public bool IsBypass { get; init; }
 
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
     public bool IsOpen { get; set; } = true;
@@ -334,6 +350,11 @@ internal sealed class StreamConnection : ITransportConnection
 
     private void CountSentFrames(ReadOnlySpan<byte> frames)
     {
+        if (frames.Length >= LargeWriteBytes)
+        {
+            Volatile.Write(ref _largeWriteAt, _options.TimeProvider.GetTicks());
+        }
+
         _counters.FrameBytesOut.Add(frames.Length);
         while (!frames.IsEmpty)
         {
@@ -346,7 +367,7 @@ internal sealed class StreamConnection : ITransportConnection
     {
         var error = _error ?? new IOException("The connection was closed.");
         var frames = _queue.TakeUnsent().Span;
-        while (!frames.IsEmpty)
+        while (!frames.IsEmpty && !IsBypass)
         {
             _counters.FramesUndeliverable.Add();
             _sink.OnFrameUndeliverable(Peer, FrameFormat.TakeFirst(ref frames), error);
@@ -354,6 +375,8 @@ internal sealed class StreamConnection : ITransportConnection
 
         _queue.Discard();
     }
+
+    private bool IsRecentLoad(ref long at) => Volatile.Read(ref at) != Never && !HasExpired(ref at, LoadDuration);
 
     private bool HasExpired(ref long since, TimeSpan timeout)
     {

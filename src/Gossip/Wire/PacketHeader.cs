@@ -24,6 +24,12 @@ internal enum PacketKind : byte
 
     /// <summary>Frames of byte streams. They do not pass through the pump.</summary>
     Stream = 4,
+
+    /// <summary>
+    /// A <see cref="Control"/> packet on a bypass: a second connection that carries only probes and their answers. It is sealed as a datagram, so that the
+    /// frames that it overtakes stay within their replay window.
+    /// </summary>
+    Bypass = 5,
 }
 
 /// <summary>
@@ -69,6 +75,8 @@ internal readonly record struct PacketHeader(byte Version, PacketKind Kind, byte
     }
 
     public static bool HasKind(ReadOnlySpan<byte> packet, PacketKind kind) => packet.Length >= Size && packet[KindOffset] == (byte)kind;
+
+    public static void WriteKind(Span<byte> packet, PacketKind kind) => packet[KindOffset] = (byte)kind;
 
     public static void WriteKeyId(Span<byte> packet, byte keyId) => packet[KeyIdOffset] = keyId;
 

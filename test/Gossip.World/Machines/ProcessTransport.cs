@@ -70,6 +70,8 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
     public ValueTask SendFrameAsync(NodeEndpoint to, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken) =>
         _connections.SendFrameAsync(to, packet, cancellationToken);
 
+    public ITransportConnection? GetBypass(in NodeEndpoint peer) => _connections.GetBypass(peer);
+
     public void BindConnection(ITransportConnection connection, in NodeEndpoint peer) => _connections.BindConnection(connection, peer);
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) => _connections.Disconnect(peer, keep, reason);

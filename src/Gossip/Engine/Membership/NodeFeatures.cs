@@ -29,8 +29,11 @@ internal enum NodeFeatures : ulong
     /// <summary>The node can vote on and use a key-value store that exceeds one frame.</summary>
     LargeStore = 32,
 
+    /// <summary>The node answers probes on a second connection, and uses that connection for nothing else.</summary>
+    ProbeBypass = 64,
+
     /// <summary>All features of this version of the library.</summary>
-    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore,
+    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass,
 }
 
 /// <summary>The feature names that <see cref="ClusterMember.Features"/> reports.</summary>
@@ -42,6 +45,7 @@ internal static class FeatureNames
     public const string InterestChanges = "subscription-changes";
     public const string Lanes = "lanes";
     public const string LargeStore = "large-store";
+    public const string ProbeBypass = "probe-bypass";
 
     private const int Bits = 64;
 
@@ -65,6 +69,7 @@ internal static class FeatureNames
                     NodeFeatures.InterestChanges => InterestChanges,
                     NodeFeatures.Lanes => Lanes,
                     NodeFeatures.LargeStore => LargeStore,
+                    NodeFeatures.ProbeBypass => ProbeBypass,
                     _ => string.Create(CultureInfo.InvariantCulture, $"feature-{bit}"), // a feature of a later version
                 });
             }

@@ -143,7 +143,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
 
         if (PacketHeader.TryRead(packet.Span, out var header))
         {
-            Links.Add(connection, header.Sender);
+            _ = header.Kind == PacketKind.Bypass ? Links.Bypasses.Add(connection) : Links.Add(connection, header.Sender);
         }
 
         return EnqueueAsync(connection, packet, cancellationToken);

@@ -16,6 +16,8 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
 
     private readonly Lock _gate = new(); // for changes of _latestByNode
 
+    public ProbeBypasses Bypasses { get; } = new();
+
     /// <summary>Records the sender of a connection's first packet as the connection's peer. Returns false for later packets.</summary>
     public bool Add(ITransportConnection connection, NodeInstance peer)
     {
@@ -34,6 +36,7 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
     /// <summary>Forgets a connection. If its node has another one, that takes its place.</summary>
     public void Remove(ITransportConnection connection)
     {
+        Bypasses.Remove(connection);
         lock (_gate)
         {
             if (!_connections.TryRemove(connection.Id, out var known) || _latestByNode.GetValueOrDefault(known.Peer.Id).Connection != known.Connection)
@@ -66,6 +69,11 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
         foreach (var transmit in outbox.Transmits)
         {
             var packet = outbox.Bytes(transmit);
+            if (transmit.MayBypass)
+            {
+                ProbeBypasses.Send(transport.GetBypass(transmit.To), packet);
+            }
+
             switch (transmit.Path)
             {
                 case TransmitPath.Datagram:
@@ -80,6 +88,10 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
                     if (_connections.TryGetValue(transmit.ConnectionId, out var known))
                     {
                         known.Connection.TrySend(packet);
+                    }
+                    else
+                    {
+                        Bypasses.Reply(transmit.ConnectionId, packet);
                     }
 
                     break;

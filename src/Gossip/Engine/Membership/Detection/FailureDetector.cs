@@ -107,6 +107,7 @@ internal sealed class FailureDetector
         _probes.Add(probe);
         _context.Options.ProbeCounters.OnSent();
         SendPing(member, probe.Sequence);
+        _context.Packets.AllowBypass(member);
     }
 
     /// <summary>
@@ -261,12 +262,14 @@ internal sealed class FailureDetector
                 Traits = probe.Target.Traits,
             }.Write(ref writer, MessageKind.PingRequest);
             _context.Packets.SendWithRumours(ref writer, helper);
+            _context.Packets.AllowBypass(helper);
         }
 
         var stream = _context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = probe.Sequence, Target = probe.Target.Instance }.Write(ref stream, MessageKind.Ping);
         WriteRefutableState(ref stream, probe.Target);
         _context.Packets.SendFrame(ref stream, probe.Target);
+        _context.Packets.AllowBypass(probe.Target);
     }
 
     private void Fail(Probe probe)

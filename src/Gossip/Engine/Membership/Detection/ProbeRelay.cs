@@ -48,9 +48,13 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
         _pending.Add(new Pending(sequence, request.Target.Id, request.Sequence, requester, source, deadline));
         var writer = context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = sequence, Target = request.Target }.Write(ref writer, MessageKind.Ping);
-        var byStream = (request.Traits & MemberTraits.StreamOnly) != MemberTraits.None
-            || (context.Table.TryFind(request.Target.Id, out var target) && target.Datagrams != DatagramVerdict.Open);
+        context.Table.TryFind(request.Target.Id, out var target);
+        var byStream = (request.Traits & MemberTraits.StreamOnly) != MemberTraits.None || target is { Datagrams: not DatagramVerdict.Open };
         context.Packets.Send(ref writer, byStream ? TransmitPath.Stream : TransmitPath.Datagram, request.Endpoint);
+        if (target is not null && target.Instance == request.Target)
+        {
+            context.Packets.AllowBypass(target);
+        }
     }
 
     /// <summary>Forwards a target's acknowledgement to the requester. Returns false if it is not for a relayed probe.</summary>

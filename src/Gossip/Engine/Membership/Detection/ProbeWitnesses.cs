@@ -56,5 +56,6 @@ internal sealed class ProbeWitnesses(EngineContext context, List<Probe> probes)
         new ProbeMessage { Sequence = probe.Sequence, Target = probe.Instance, Endpoint = probe.Target.Endpoint, Traits = traits }
             .Write(ref writer, MessageKind.PingRequest);
         context.Packets.SendTo(ref writer, witness);
+        context.Packets.AllowBypass(witness);
     }
 }

@@ -1,0 +1,45 @@
+using Gossip.Engine;
+using Gossip.Runtime;
+using Gossip.Tests.Engine;
+using Gossip.Tests.Security;
+using Gossip.Wire;
+using Xunit;
+
+namespace Gossip.Tests.Node;
+
+public sealed class ProbeBypassTests
+{
+    [Theory]
+    [InlineData("tcp only", true)]
+    [InlineData("no datagram answered", true)]
+    [InlineData("udp works", false)]
+    [InlineData("older version", false)]
+    public void Probe_may_bypass_only_without_udp_and_with_the_feature(string peer, bool expected)
+    {
+        var context = TestNodes.Context(TestNodes.Options('a'));
+        var member = context.AddAlive('b');
+        member.Features = peer is "older version" ? NodeFeatures.All & ~NodeFeatures.ProbeBypass : NodeFeatures.All;
+        member.Traits = peer is "tcp only" or "older version" ? MemberTraits.StreamOnly : MemberTraits.None;
+        if (peer is not "no datagram answered")
+        {
+            member.Path.LastAnswer = 0;
+        }
+
+        var writer = context.Packets.BeginDatagram();
+        context.Packets.SendFrame(ref writer, member);
+        context.Packets.AllowBypass(member);
+        Assert.Equal(expected, Assert.Single(context.Outbox.Transmits).MayBypass);
+    }
+
+    [Theory]
+    [InlineData((byte)PacketKind.Control, true)]
+    [InlineData((byte)PacketKind.Bypass, false)]
+    public async Task Accepted_bypass_is_no_connection_of_its_sender(byte kind, bool isKnown)
+    {
+        await using var pump = new Pump(new KeptTransport(), TestNodes.Options('a'), TimeProvider.System);
+        var packet = SealBench.Packet(TestNodes.Instance('b'));
+        PacketHeader.WriteKind(packet, (PacketKind)kind);
+        await pump.OnFrameAsync(new KeptConnection(1), packet, TestContext.Current.CancellationToken);
+        Assert.Equal(isKnown, pump.Links.Find(TestNodes.Id('b')).HasValue);
+    }
+}
