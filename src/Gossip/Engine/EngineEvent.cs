@@ -33,7 +33,7 @@ internal enum EngineEventKind
     /// <summary>A new node was refused, or it withdrew its request to join. <see cref="EngineEvent.Reason"/> says why.</summary>
     NewcomerRefused,
 
-    /// <summary>A client has joined through this node, or has sent its own statement.</summary>
+    /// <summary>A client has joined through this node, or has sent its own statement or its features.</summary>
     ClientSeen,
 
     /// <summary>A client has polled this node, which is its contact.</summary>

@@ -5,6 +5,9 @@ namespace Gossip.Messaging;
 /// <summary>Sends reliable messages and requests to nodes for which <see cref="LaneTable.Find"/> has no lane. The bodies are encoded envelopes.</summary>
 internal interface IFallbackSender
 {
+    /// <summary>Whether a call to this generation of a node waits for its outcome.</summary>
+    bool HasCallsTo(NodeInstance node);
+
     ValueTask<SendResult> SendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken);
 
     ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(

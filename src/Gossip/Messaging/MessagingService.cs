@@ -44,8 +44,8 @@ internal sealed class MessagingService : INodeService
         var formats = new PayloadFormats(types, compression);
         _announcer = new CompressionAnnouncer(host, compression);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
-        _lanes = new LaneTable(host, _relay, Counters, _backgroundWork, options);
         _legacySender = new LegacySender(host, transmitter, Counters, options);
+        _lanes = new LaneTable(host, _relay, Counters, _backgroundWork, options) { Fallback = _legacySender };
         _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
         var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal

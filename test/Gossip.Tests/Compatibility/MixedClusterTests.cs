@@ -93,6 +93,23 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         Assert.Equal(["red", "green"], (await ours[1].Store.ListAsync("", Token)).Select(static entry => entry.ReadText()));
     }
 
+    [Theory]
+    [InlineData(Released, false)]
+    [InlineData(ReleasedWithStore, true)]
+    [InlineData(ReleasedWithShares, true)]
+    public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
+    {
+        var assembly = await source.GetAssemblyAsync(commit);
+        await using var cluster = new LocalCluster();
+        await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
+        var ours = await StartAsync(cluster, "", first.Address, []);
+        await using var client = await ReleasedNode.StartClientAsync(assembly, cluster.Name, "", LocalCluster.Address(ours));
+        await Awaiting.UntilAsync(() => ours.Clients.Count == 1);
+
+        Assert.Equal("released: how?", (await ours.Messages.RequestAsync<Question, Answer>(client.Id, new Question("how?"), cancellationToken: Token)).Text);
+        Assert.Equal(hasLanes, ours.Messages.Service.ClientPeers.Contains(client.Id));
+    }
+
     [Fact]
     public async Task Voters_evict_as_0_3_does_until_its_last_one_has_stopped()
     {

@@ -61,6 +61,22 @@ public sealed class ClientDirectoryTests
     }
 
     [Fact]
+    public async Task Contact_that_a_client_has_not_joined_through_sends_on_a_lane()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        var client = await cluster.AddAsync("client", options => OnlySeed(options, cluster["a"]), Token);
+        await cluster.UntilAsync(() => client.View.Find(cluster["b"].Id) is not null, cancellationToken: Token);
+        cluster.Cut("a");
+        await cluster.UntilAsync(() => cluster["b"].Clients.Count == 1, cancellationToken: Token);
+
+        var patient = new SendOptions { Timeout = TimeSpan.FromMinutes(5) };
+        var send = cluster["b"].Messages.SendAsync(Target.Node(client.Id), MessageTypeNumber.FirstUser, MessagePayload.Empty, patient, Token).AsTask();
+
+        Assert.Equal(SendOutcome.NoHandler, Assert.Single((await cluster.RunAsync(send, Token)).Targets).Outcome);
+        Assert.Contains(client.Id, cluster["b"].Messages.Service.ClientPeers);
+    }
+
+    [Fact]
     public async Task Cut_client_is_removed_and_returns()
     {
         await using var cluster = await GossipTestCluster.StartAsync("a");

@@ -103,6 +103,7 @@ public class WireDocumentTests
             ("JoinRequest", JoinBody(MessageKind.JoinRequest)),
             ("JoinReply", JoinBody(MessageKind.JoinReply)),
             ("Packet", WireEncoding.Encode(new LaneHeader { Lane = 1, Probe = PathProbe.Challenge }, static (ref WireWriter writer, LaneHeader header) => header.Write(ref writer))),
+            (Root, WireEncoding.Encode(new ProbeMessage { Features = NodeFeatures.Lanes }, static (ref writer, ping) => ping.Write(ref writer, MessageKind.Ping))),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             ("HandOverRequest", WireEncoding.Encode(new HandOverRequest("a", node, 1, node), HandOverRequest.Write)),
             .. Messaging.ClientFanOutTests.Samples(),

@@ -21,6 +21,8 @@ internal sealed class CallRing
 
     public int Count { get; private set; }
 
+    public bool HasGrown => _slots.Length > InitialSize;
+
     public IEnumerable<PendingCall> All => _slots.Select(static slot => slot.Call).OfType<PendingCall>().Concat(_overflow.Values);
 
     public void Add(PendingCall call)

@@ -12,9 +12,9 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     /// <summary>The largest difference between the deadlines of posted messages that share a call.</summary>
     private const long SharedDeadlineTicks = TimeSpan.TicksPerMillisecond;
 
-    private readonly CallRing _started = new();
     private readonly LinkedList<WaitingCall> _waiting = new();
     private readonly Stack<PostedCall> _sparePosts = new();
+    private CallRing _started = new();
     private ulong _lastPosted; // the sequence number of the latest PostedCall
 
     /// <summary>No call times out before this time.</summary>
@@ -24,6 +24,9 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     public int Count => _started.All.Sum(static call => call.Unanswered) + _waiting.Count;
 
     public bool IsEmpty => _started.Count == 0 && _waiting.Count == 0;
+
+    /// <summary>Whether all calls have ended, and the memory for a burst of them is still held.</summary>
+    public bool HasSpareMemory => IsEmpty && _started.HasGrown;
 
     public bool HasSeveralStarted => _started.Count > 1;
 
@@ -184,6 +187,14 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
         }
 
         _sparePosts.Clear();
+    }
+
+    /// <summary>Frees the memory that is held for later calls.</summary>
+    public void Trim()
+    {
+        _started = HasSpareMemory ? new CallRing() : _started;
+        _sparePosts.Clear();
+        _sparePosts.TrimExcess();
     }
 
     private void Start(PendingCall call, in LaneMessage message, LaneTime time)

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Sends reliable messages and requests in the format of version 0.1: each has its own packet, sequence number and retries. That format is used for nodes of
-/// that version, and for clients that have not yet sent on a lane. This code is meant to be plain, not fast. Thread-safe.
+/// that version, and for clients whose features are unknown. This code is meant to be plain, not fast. Thread-safe.
 /// </summary>
 /// <remarks>Each call ends exactly once: on an answer, on a timeout or cancellation, when its target leaves, dies or restarts, or at shutdown.</remarks>
 internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transmitter, MessagingCounters counters, MessagingOptions options)
@@ -27,6 +27,27 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
 
     /// <summary>The number of targets for which this node keeps sequence numbers.</summary>
     public int KnownPeers => _peers.Count;
+
+    public bool HasCallsTo(NodeInstance node)
+    {
+        if (Count == 0)
+        {
+            return false;
+        }
+
+        lock (_gate)
+        {
+            foreach (var call in _withoutSlot)
+            {
+                if (call.Target == node)
+                {
+                    return true;
+                }
+            }
+
+            return _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node && !peer.IsIdle;
+        }
+    }
 
     public async ValueTask<SendResult> SendAsync(
         NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)

@@ -51,12 +51,21 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
-    /// <summary>Finds a client by its features. A client that has only polled so far has none.</summary>
+    /// <summary>Finds a client by its features. A client up to version 0.3 that has only polled so far has none.</summary>
     public ConnectedClient? Find(Func<NodeFeatures, bool> condition)
     {
         lock (_gate)
         {
             return _entries.Values.FirstOrDefault(entry => condition(entry.Features))?.Client;
+        }
+    }
+
+    /// <summary>Whether this generation of a client is listed, and has announced a feature.</summary>
+    public bool Supports(NodeInstance client, NodeFeatures feature)
+    {
+        lock (_gate)
+        {
+            return _entries.TryGetValue(client.Id, out var entry) && entry.Client.Instance == client && entry.Features.HasFlag(feature);
         }
     }
 
@@ -97,7 +106,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
                 entry = Add(new ConnectedClient(client, address.HasSocket ? address.ToIPEndPoint() : null, node.TimeProvider.GetUtcNow()));
             }
 
-            entry.Features |= features; // a poll names none
+            entry.Features |= features; // up to version 0.3, a poll names none
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
                 (entry.Polls, entry.SilentPeriods) = (polls, polls ? 0 : null);

@@ -14,6 +14,7 @@ internal struct ProbeMessage
     private const int GenerationField = 3;
     private const int EndpointField = 4;
     private const int TraitsField = 5;
+    private const int FeaturesField = 40;
 
     public ulong Sequence;
     public NodeInstance Target;
@@ -21,6 +22,9 @@ internal struct ProbeMessage
     /// <summary>In a ping request, the target's endpoint, which the member that is asked to probe the target may not know.</summary>
     public NodeEndpoint Endpoint;
     public MemberTraits Traits;
+
+    /// <summary>In a client's ping, the client's features. A member that the client has not joined through has no statement of it.</summary>
+    public NodeFeatures Features;
 
     public readonly void Write(ref WireWriter writer, MessageKind kind)
     {
@@ -38,6 +42,7 @@ internal struct ProbeMessage
             writer.Number(TraitsField, (int)Traits);
         }
 
+        writer.Number(FeaturesField, (ulong)Features);
         writer.End(mark);
     }
 
@@ -46,6 +51,7 @@ internal struct ProbeMessage
         message = default;
         NodeId id = default;
         ulong generation = 0;
+        ulong features = 0;
         var traits = 0;
         var reader = new WireReader(body);
         while (reader.Next())
@@ -67,11 +73,15 @@ internal struct ProbeMessage
                 case TraitsField:
                     reader.Read(ref traits);
                     break;
+                case FeaturesField:
+                    reader.Read(ref features);
+                    break;
             }
         }
 
         message.Target = new NodeInstance(id, generation);
         message.Traits = (MemberTraits)traits;
+        message.Features = (NodeFeatures)features;
         return !reader.Malformed;
     }
 }

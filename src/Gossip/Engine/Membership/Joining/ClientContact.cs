@@ -125,7 +125,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     {
         _unanswered++;
         var writer = context.Packets.BeginFrame();
-        new ProbeMessage { Sequence = ++_lastSequence, Target = contact.Instance }.Write(ref writer, MessageKind.Ping);
+        new ProbeMessage { Sequence = ++_lastSequence, Target = contact.Instance, Features = context.Self.Features }.Write(ref writer, MessageKind.Ping);
         antiEntropy.WriteDigest(ref writer);
         context.Packets.SendFrame(ref writer, contact);
     }
@@ -156,7 +156,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
             else
             {
                 var writer = context.Packets.BeginDatagram();
-                new ProbeMessage { Sequence = CheckSequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
+                new ProbeMessage { Sequence = CheckSequence, Target = member.Instance, Features = context.Self.Features }.Write(ref writer, MessageKind.Ping);
                 context.Packets.SendFrame(ref writer, member);
             }
         }

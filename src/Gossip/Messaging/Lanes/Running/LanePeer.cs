@@ -55,6 +55,9 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
     /// <inheritdoc cref="LaneEngine.IdleSince"/>
     public long? IdleSince => Read(static lane => lane.IdleSince);
 
+    /// <inheritdoc cref="LaneCalls.HasSpareMemory"/>
+    public bool HasSpareMemory => Read(static lane => lane.Calls.HasSpareMemory);
+
     /// <inheritdoc cref="LaneCalls.Count"/>
     public int Count => Read(static lane => lane.Calls.Count);
 
@@ -129,6 +132,14 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
     {
         using var turn = BeginTurn();
         _lane.Abandon();
+        _sends.Clear();
+    }
+
+    /// <inheritdoc cref="LaneCalls.Trim"/>
+    public void Trim()
+    {
+        using var turn = BeginTurn();
+        _lane.Calls.Trim();
         _sends.Clear();
     }
 

@@ -14,7 +14,8 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
-    /// the limit, up to an eighth of these peers are evicted, the longest idle first. If an evicted node resends a frame, the frame could be handled twice.
+    /// the limit, up to an eighth of these peers are evicted, the disconnected and longest idle first.
+    /// If an evicted node resends a frame, the frame could be handled twice.
     /// </summary>
     private const int MaxNonMemberPeers = 8192;
 
@@ -28,6 +29,9 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     public INodeContext Host => host;
 
     public Relay Relay => relay;
+
+    /// <summary>The sender for the recipients that have no lane.</summary>
+    public IFallbackSender? Fallback { get; init; }
 
     public LaneContext Context { get; } = new(options, counters);
 
@@ -46,13 +50,23 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     public IEnumerable<NodeId> Peers => _peers.Keys.Order();
 
     /// <summary>
-    /// Gets the peer for a recipient. Returns null when the recipient does not support lanes, or is a client that has not sent on a lane yet.
+    /// Gets the peer for a recipient. Returns null when the recipient has not announced lanes, or must stay with the <see cref="Fallback"/>.
     /// </summary>
     public LanePeer? Find(in Target.Recipient recipient)
     {
+        if (recipient.IsClient && Fallback?.HasCallsTo(recipient.Instance) == true)
+        {
+            return null; // a lane could overtake the calls that began before the client's features arrived
+        }
+
         if (_peers.TryGetValue(recipient.Instance.Id, out var peer) && peer.Instance == recipient.Instance)
         {
             return peer;
+        }
+
+        if (recipient.IsClient)
+        {
+            return host.ClientDirectory.Supports(recipient.Instance, NodeFeatures.Lanes) ? GetOrAdmitPeer(recipient.Instance) : null;
         }
 
         return recipient.Member?.Features.Contains(FeatureNames.Lanes, StringComparer.Ordinal) == true ? GetOrCreatePeer(recipient.Instance) : null;
@@ -73,7 +87,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         {
             former.OnRestarted(lane);
         }
-        else if (!origin.IsSenderGone && GetOrCreateSenderPeer(origin.Sender) is { } peer)
+        else if (!origin.IsSenderGone && GetOrAdmitPeer(origin.Sender) is { } peer)
         {
             if (lane.Probe == PathProbe.None)
             {
@@ -99,7 +113,11 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         }
     }
 
-    public void OnDisconnected(ITransportConnection connection) => ForEach(peer => peer.Uses(connection), static peer => peer.OnDisconnected());
+    public void OnDisconnected(ITransportConnection connection)
+    {
+        ForEach(peer => peer.Uses(connection), static peer => peer.OnDisconnected());
+        TrimDisconnected(host.View);
+    }
 
     /// <summary>
     /// Ends the calls to members that left, died or restarted. The peer of a member that left or died is kept, so that resent frames are still recognized as
@@ -110,6 +128,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         ForEach(peer => view.Find(peer.Instance.Id)?.Instance.Generation > peer.Instance.Generation, Remove);
         ForEach(peer => view.Find(peer.Instance.Id) is { IsPresent: false }, static peer => peer.Abandon());
         _ = TryMakeRoomForNonMember(); // members that were removed from the view count towards MaxNonMemberPeers
+        TrimDisconnected(view);
     }
 
     /// <summary>Completes when no call waits for its outcome.</summary>
@@ -195,6 +214,13 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         }
     }
 
+    /// <summary>
+    /// Frees the spare memory of clients that have disconnected. Their sequence numbers stay, because a client can return. Without the numbers, its resent
+    /// frame could be handled twice, and its late reply could be taken for that of a new request.
+    /// </summary>
+    private void TrimDisconnected(ClusterView view) =>
+        ForEach(peer => view.IsUnknown(peer.Instance, host.Clients) && peer.HasSpareMemory, static peer => peer.Trim());
+
     private bool IsIdle => Context.AreAllSlotsFree && _starved.IsEmpty;
 
     private void SignalWhenIdle()
@@ -227,19 +253,19 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     }
 
     /// <summary>
-    /// Finds or creates the peer for a sender. A later generation replaces an earlier one. Returns null for an outdated generation, or when no more peers can
+    /// Finds or creates the peer for a node. A later generation replaces an earlier one. Returns null for an outdated generation, or when no more peers can
     /// be kept.
     /// </summary>
-    private LanePeer? GetOrCreateSenderPeer(NodeInstance sender)
+    private LanePeer? GetOrAdmitPeer(NodeInstance node)
     {
-        if (_peers.TryGetValue(sender.Id, out var peer) && peer.Instance == sender)
+        if (_peers.TryGetValue(node.Id, out var peer) && peer.Instance == node)
         {
             return peer;
         }
 
-        return peer?.Instance.Generation > sender.Generation || (host.View.Find(sender.Id) is null && !TryMakeRoomForNonMember())
+        return peer?.Instance.Generation > node.Generation || (host.View.Find(node.Id) is null && !TryMakeRoomForNonMember())
             ? null
-            : GetOrCreatePeer(sender);
+            : GetOrCreatePeer(node);
     }
 
     private bool TryMakeRoomForNonMember()
@@ -251,7 +277,8 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         }
 
         var idle = _peers.Values.Where(peer => view.Find(peer.Instance.Id) is null).Select(static peer => (Peer: peer, Since: peer.IdleSince))
-            .Where(static peer => peer.Since is not null).OrderBy(static peer => peer.Since).Take(MaxNonMemberPeers / 8).ToArray();
+            .Where(static peer => peer.Since is not null).OrderBy(peer => host.Clients.Find(peer.Peer.Instance.Id) is not null)
+            .ThenBy(static peer => peer.Since).Take(MaxNonMemberPeers / 8).ToArray();
         foreach (var (peer, _) in idle)
         {
             Remove(peer);

@@ -1,0 +1,134 @@
+using System.Collections.Concurrent;
+using Gossip.Engine;
+using Gossip.Messaging;
+using Xunit;
+
+namespace Gossip.Tests.Messaging;
+
+/// <summary>Tests the lanes that a member opens to its clients.</summary>
+[Real]
+public sealed class ClientLaneTests
+{
+    private static readonly SendOptions Patient = new() { Timeout = TimeSpan.FromMinutes(5) };
+
+    private readonly TestCluster _cluster = TestCluster.Of(2);
+    private readonly ConcurrentQueue<string> _handled = [];
+    private readonly TestNode _member;
+    private readonly TestNode _client;
+
+    public ClientLaneTests()
+    {
+        (_member, _client) = (_cluster.Nodes[0], _cluster.Nodes[1]);
+        (_client.IsClient, _member.Client) = (true, _client.Self);
+        _cluster.Publish();
+        _client.Messages.Handle(
+            TestCluster.Type,
+            (context, _) =>
+            {
+                _handled.Enqueue(context.ReadText());
+                return default;
+            },
+            new HandlerOptions { Ordering = MessageOrdering.BySender });
+    }
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task First_message_takes_a_lane_if_the_client_announced_lanes(bool hasLanes)
+    {
+        Announce(_client.Self, hasLanes ? NodeFeatures.All : NodeFeatures.ReceiptRows);
+
+        Assert.True((await _cluster.Run(SendAsync("a"))).Succeeded);
+        Assert.Equal(hasLanes, _member.Messages.Service.ClientPeers.Contains(_client.Id));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lane_does_not_overtake_a_lost_message_of_the_old_format(bool clientSends)
+    {
+        _cluster.Network.Cut = static (_, _, _) => true;
+        var first = SendAsync("a");
+        _cluster.Network.Cut = static (_, _, _) => false;
+        Announce(_client.Self);
+        if (clientSends)
+        {
+            _ = _client.Messages.SendAsync(Target.Node(_member.Id), TestCluster.Type, MessagePayload.Empty, Patient, Token).AsTask();
+            Assert.True(_cluster.Network.Step());
+        }
+
+        await _cluster.Run(Task.WhenAll(first, SendAsync("b")));
+        await _cluster.Run(SendAsync("c"));
+
+        Assert.Equal(["a", "b", "c"], _handled);
+        Assert.Contains(_client.Id, _member.Messages.Service.ClientPeers);
+    }
+
+    [Fact]
+    public async Task Disconnected_client_is_unreachable_at_once_and_can_return()
+    {
+        Announce(_client.Self);
+        await _cluster.Run(SendAsync("a"));
+        _member.Client = null;
+        _cluster.Publish();
+
+        var refused = SendAsync("b");
+        Assert.True(refused.IsCompleted);
+        Assert.Equal(SendOutcome.Unreachable, Assert.Single((await refused).Targets).Outcome);
+
+        _member.Client = _client.Self;
+        await _cluster.Run(SendAsync("c"));
+        Assert.Equal(["a", "c"], _handled);
+    }
+
+    [Fact]
+    public void Memory_of_a_burst_is_freed_after_the_client_has_disconnected()
+    {
+        var table = CreateTable();
+        var peer = Connect(table, 0);
+        for (var i = 0; i < 100; i++)
+        {
+            var message = new LaneMessage(MessageMode.Reliable, TestCluster.Type, MessagePayload.Empty, Patient.Timeout);
+            _ = peer.SendAsync(message, Patient.Timeout, QueueFullMode.Fail, failsFast: false, Token).AsTask();
+        }
+
+        peer.Abandon();
+        table.OnViewChanged(_member.View);
+        Assert.True(peer.HasSpareMemory);
+
+        _member.Client = null;
+        table.OnViewChanged(_member.View);
+        Assert.False(peer.HasSpareMemory);
+    }
+
+    [Fact]
+    public void Lanes_of_former_clients_are_bounded()
+    {
+        const int Limit = 8192;
+        var table = CreateTable();
+        for (var i = 0; i < Limit + 10; i++)
+        {
+            Connect(table, i);
+        }
+
+        Assert.InRange(table.KnownPeers, 1, Limit);
+    }
+
+    private LaneTable CreateTable() => new(_member, new Relay(_member, bytesPerSecond: 0, new(), null!, null!), new(), new(), new());
+
+    private LanePeer Connect(LaneTable table, int number)
+    {
+        var client = new NodeInstance(new NodeId((UInt128)(number + 1000)), 1);
+        _member.Client = client;
+        Announce(client);
+        return Assert.IsType<LanePeer>(table.Find(new Target.Recipient(client, null, IsClient: true)));
+    }
+
+    private void Announce(NodeInstance client, NodeFeatures features = NodeFeatures.All) =>
+        _member.ClientDirectory.OnSeen(client, default, polls: false, features);
+
+    private Task<SendResult> SendAsync(string text) =>
+        _member.Messages.SendAsync(Target.Node(_client.Id), TestCluster.Type, MessagePayload.FromText(text), Patient, Token).AsTask();
+}
