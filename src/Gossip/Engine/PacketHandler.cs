@@ -75,6 +75,15 @@ internal sealed class PacketHandler(
         // A full datagram has no room for a mark, so an unknown sender may have another table. The view exchange finds that out.
         var isDoubtful = sender is null && !source.IsStream && outside.Mark is null && context.Guard.Mark is not null
             && packet.Length + TableMark.MaxSize > context.Options.MaxDatagramSize;
+        DispatchAll(body, header, source, sender, isDoubtful);
+        if (sender is not null && sender.Instance == header.Sender)
+        {
+            detector.OnPacket(sender, source);
+        }
+    }
+
+    private void DispatchAll(ReadOnlySpan<byte> body, in PacketHeader header, in PacketSource source, Member? sender, bool isDoubtful)
+    {
         _seenSyncKinds = 0;
         var reader = new WireReader(body);
         while (reader.Next())
@@ -165,7 +174,7 @@ internal sealed class PacketHandler(
                 OnAck(ack, header.Sender.Id, source, sender);
                 break;
             case MessageKind.PingRequest when ProbeMessage.TryRead(body, out var request):
-                detector.Relay.OnRequest(request, sender, source);
+                detector.OnRequest(request, sender, source);
                 break;
             case MessageKind.Nack when ProbeMessage.TryRead(body, out var nack):
                 detector.OnNack(nack, header.Sender.Id);

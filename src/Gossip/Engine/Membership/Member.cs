@@ -39,6 +39,9 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
 
     public ref DatagramPath Path => ref _path;
 
+    /// <summary>The connection of the member's latest frame, and its time in engine ticks.</summary>
+    public (long ConnectionId, long At)? LastFrame { get; set; }
+
     /// <summary>The tags and metadata of the member.</summary>
     public FactSet Facts { get; private set; } = new(factLimits);
 
@@ -105,6 +108,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         Facts = new FactSet(factLimits);
         Suspicion = null;
         Evidence = null;
+        LastFrame = null;
         Accuser = default;
         FactsRequestDeadline = 0;
         MarkChanged();

@@ -144,7 +144,7 @@ public class ProbeTranscriptTests
                 _asked[to] = probe.Sequence;
                 var about = probe.Target.Id.IsNone || TestNodes.Name(probe.Target.Id) == to ? "" : $" {TestNodes.Name(probe.Target.Id)}";
                 var path = packet.Path == TransmitPath.Stream ? " over a stream" : "";
-                var way = probe.Traits == MemberTraits.StreamOnly ? ", for its stream" : "";
+                var way = probe.Traits == MemberTraits.StreamOnly ? ", for its stream" : about.Length > 0 && probe.Endpoint.IsNone ? ", for any packet" : "";
                 lines.Add($"{first.Kind} #{_sequences[probe.Sequence]}{about} to {to}{path}{way}");
             }
 

@@ -23,6 +23,7 @@ internal sealed class FailureDetector
     private readonly ProbeSchedule _schedule;
     private readonly DatagramPaths _paths;
     private readonly ProbeWitnesses _witnesses;
+    private readonly RollCall _rollCall;
     private readonly List<Probe> _probes = [];
     private readonly Stack<Probe> _pool = []; // a pool of finished probes, so that constant probing does not allocate
     private readonly List<Member> _helpers = [];
@@ -38,6 +39,7 @@ internal sealed class FailureDetector
         _schedule = schedule;
         _paths = paths;
         _witnesses = new ProbeWitnesses(context, _probes);
+        _rollCall = new RollCall(context, _probes, PingOnAllPaths);
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
         _isHelper = member =>
             member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _indirectTarget && !_helpers.Contains(member);
@@ -116,6 +118,36 @@ internal sealed class FailureDetector
     /// </summary>
     public void SendPing(Member member) => SendPing(member, NextSequence());
 
+    public void OnRequest(in ProbeMessage request, Member? requester, in PacketSource source)
+    {
+        if (request.Endpoint.IsNone)
+        {
+            _rollCall.OnQuestion(request, requester, source);
+        }
+        else
+        {
+            Relay.OnRequest(request, requester, source);
+        }
+    }
+
+    /// <summary>Handles any packet of a member. After a refused connection it counts as an answer, because an ended process sends nothing.</summary>
+    public void OnPacket(Member sender, in PacketSource source)
+    {
+        if (source.IsStream)
+        {
+            sender.LastFrame = (source.ConnectionId, _context.Now.Ticks);
+        }
+
+        _rollCall.OnPacket(sender.Instance);
+        for (var i = _probes.Count - 1; i >= 0; i--)
+        {
+            if (_probes[i].Refused && _probes[i].Instance == sender.Instance)
+            {
+                OnAck(new ProbeMessage { Sequence = _probes[i].Sequence }, sender.Id);
+            }
+        }
+    }
+
     public void OnAck(in ProbeMessage ack, NodeId sender)
     {
         if (Relay.OnAck(ack.Sequence, sender))
@@ -123,7 +155,8 @@ internal sealed class FailureDetector
             return;
         }
 
-        if (Find(ack.Sequence) is { } probe && (sender == probe.Target.Id || probe.IndexOfHelper(sender) >= 0 || probe.Witnesses.Contains(sender)))
+        if (Find(ack.Sequence) is { } probe
+            && (probe.HasAskedAll || sender == probe.Target.Id || probe.IndexOfHelper(sender) >= 0 || probe.Witnesses.Contains(sender)))
         {
             End(probe);
             _context.Options.ProbeCounters.OnAnswered(probe.Target, TimeSpan.FromTicks(_context.Now.Ticks - probe.Started));
@@ -163,6 +196,7 @@ internal sealed class FailureDetector
                 if (refused)
                 {
                     probe.Refused = true;
+                    _rollCall.Ask(probe);
                     probe.Deadline = Math.Min(probe.Deadline, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.RefusalTimeout));
                 }
             }
@@ -265,17 +299,34 @@ internal sealed class FailureDetector
             _context.Packets.AllowBypass(helper);
         }
 
-        var stream = _context.Packets.BeginDatagram();
-        new ProbeMessage { Sequence = probe.Sequence, Target = probe.Target.Instance }.Write(ref stream, MessageKind.Ping);
-        WriteRefutableState(ref stream, probe.Target);
-        _context.Packets.SendFrame(ref stream, probe.Target);
+        PingOn(TransmitPath.Stream, probe.Target, probe.Sequence);
         _context.Packets.AllowBypass(probe.Target);
+    }
+
+    private void PingOnAllPaths(Member member)
+    {
+        if (!member.StreamOnly)
+        {
+            PingOn(TransmitPath.Datagram, member, NextSequence());
+        }
+
+        PingOn(TransmitPath.Stream, member, NextSequence());
+        Relay.PingOnLastConnection(member, NextSequence());
+    }
+
+    private void PingOn(TransmitPath path, Member member, ulong sequence)
+    {
+        var writer = _context.Packets.BeginDatagram();
+        new ProbeMessage { Sequence = sequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
+        WriteRefutableState(ref writer, member);
+        _context.Packets.SendTo(ref writer, member, path);
     }
 
     private void Fail(Probe probe)
     {
         End(probe); // the pooled object is still safe to read, because nothing below starts another probe
         _context.Options.ProbeCounters.OnFailed(probe.Target);
+        _rollCall.OnFailed(probe);
         if (!probe.StreamFailed)
         {
             AddEvidence(probe, _context.Self.Id, EvidenceKind.StreamProbeTimedOut);

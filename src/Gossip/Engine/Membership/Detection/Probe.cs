@@ -22,6 +22,9 @@ internal sealed class Probe(Member target)
 
     public bool Refused { get; set; }
 
+    /// <summary>Whether the probe has a <see cref="RollCall"/>, so that the acknowledgement of any member counts.</summary>
+    public bool HasAskedAll { get; set; }
+
     /// <summary>The members that were asked to probe the target, and whether each of them reported that the target did not answer (a nack).</summary>
     public List<(NodeId Id, bool Nacked)> Helpers { get; } = [];
 
@@ -38,6 +41,7 @@ internal sealed class Probe(Member target)
         IsIndirect = false;
         StreamFailed = false;
         Refused = false;
+        HasAskedAll = false;
         Helpers.Clear();
         Witnesses.Clear();
     }

@@ -38,7 +38,7 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
 
     public void OnRequest(in ProbeMessage request, Member? requester, in PacketSource source)
     {
-        if (_pending.Count >= MaxPending || request.Endpoint.IsNone || request.Target.Id == context.Self.Id)
+        if (_pending.Count >= MaxPending || request.Target.Id == context.Self.Id)
         {
             return;
         }
@@ -54,6 +54,18 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
         if (target is not null && target.Instance == request.Target)
         {
             context.Packets.AllowBypass(target);
+            PingOnLastConnection(target, sequence);
+        }
+    }
+
+    /// <summary>Pings a member on the connection that it has just used, if any. Behind a firewall, datagrams and other connections may not reach it.</summary>
+    public void PingOnLastConnection(Member member, ulong sequence)
+    {
+        if (member.LastFrame is { } last && context.Now.Ticks - last.At < context.Timing.SuspicionMax(context.Table.PresentCount).Ticks)
+        {
+            var writer = context.Packets.BeginDatagram();
+            new ProbeMessage { Sequence = sequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
+            context.Packets.Reply(ref writer, new PacketSource(member.Endpoint, last.ConnectionId), member);
         }
     }
 

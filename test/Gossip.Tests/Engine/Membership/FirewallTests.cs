@@ -1,0 +1,123 @@
+using Gossip.Engine;
+using Gossip.Tests.Wire;
+using Gossip.Wire;
+using Xunit;
+
+namespace Gossip.Tests.Engine.Membership;
+
+/// <summary>Node a in virtual time, while the machine of member b refuses connections.</summary>
+public sealed class FirewallTests
+{
+    private const int Many = 100;
+    private const ulong Question = 77;
+
+    /// <summary>No schedule interferes: all probes are asked for.</summary>
+    private static readonly ProtocolTiming Timing = ProtocolTiming.Lan with { ProbeInterval = TimeSpan.FromDays(1) };
+
+    [Theory]
+    [InlineData('b', MemberState.Alive)]
+    [InlineData('c', MemberState.Suspect)]
+    public void Any_packet_of_the_target_answers_a_refused_probe(char sender, MemberState expected)
+    {
+        var a = Start(2);
+        Refuse(a, 'b');
+        Speak(a, sender);
+        a.Advance(Timing.RefusalTimeout);
+
+        Assert.Equal(expected, a.Member('b').State);
+    }
+
+    [Fact]
+    public void Refused_probe_is_answered_by_a_member_that_is_no_witness()
+    {
+        var a = Start(Many);
+        var requests = Refuse(a, 'b');
+        Assert.Equal(Many - 1, requests.Count(static request => request.Probe.Endpoint.IsNone));
+
+        var (packet, probe) = requests.GroupBy(static request => request.Packet.To).First(static group => !group.Skip(1).Any()).Single();
+        a.Answer(TestNodes.Name(packet.To), MessageKind.Ack, probe.Sequence);
+        a.Advance(Timing.RefusalTimeout);
+
+        Assert.Equal(MemberState.Alive, a.Member('b').State);
+    }
+
+    [Fact]
+    public void Roll_calls_of_a_large_cluster_rest_after_a_crash()
+    {
+        var a = Start(Many);
+        Refuse(a, 'b');
+        a.Advance(Timing.RefusalTimeout);
+
+        Assert.DoesNotContain(Refuse(a, 'c'), static request => request.Probe.Endpoint.IsNone);
+    }
+
+    [Theory]
+    [InlineData(0, "cd")]
+    [InlineData(1, "")]
+    public void Questions_share_their_pings_and_any_timely_packet_answers(int seconds, string answered)
+    {
+        var a = Start(3);
+        var request = new ProbeMessage { Sequence = Question, Target = TestNodes.Instance('b') };
+        a.Receive('c', (ref WireWriter writer) => request.Write(ref writer, MessageKind.PingRequest));
+        a.Receive('d', (ref WireWriter writer) => request.Write(ref writer, MessageKind.PingRequest));
+        Assert.Equal([TransmitPath.Datagram, TransmitPath.Stream], Take(a, MessageKind.Ping).Select(static ping => ping.Packet.Path));
+
+        a.Advance(TimeSpan.FromSeconds(seconds));
+        Speak(a, 'b');
+
+        var acks = Take(a, MessageKind.Ack).Where(static ack => ack.Probe.Sequence == Question);
+        Assert.Equal(answered, string.Concat(acks.Select(static ack => TestNodes.Name(ack.Packet.To)).Order()));
+    }
+
+    [Fact]
+    public void Helper_pings_on_the_connection_that_the_target_uses()
+    {
+        var a = Start(2);
+        var frame = TestPacket.Of(TestNodes.Instance('b'), static (ref WireWriter writer) => TestNodes.Says('b', MemberState.Alive).Write(ref writer));
+        a.Receive(new PacketSource(default, 1), frame);
+        var request = new ProbeMessage { Sequence = Question, Target = TestNodes.Instance('b'), Endpoint = TestNodes.Endpoint('b') };
+        a.Receive('c', (ref WireWriter writer) => request.Write(ref writer, MessageKind.PingRequest));
+
+        a.Answer('b', MessageKind.Ack, Take(a, MessageKind.Ping).Single(static ping => ping.Packet.Path == TransmitPath.Connection).Probe.Sequence);
+
+        Assert.Equal(Question, Assert.Single(Take(a, MessageKind.Ack)).Probe.Sequence);
+    }
+
+    private static EngineHarness Start(int others)
+    {
+        var a = new EngineHarness(TestNodes.Options('a') with { Timing = Timing });
+        a.Do(static (engine, now) => engine.Start(now, joining: false));
+        for (var i = 0; i < others; i++)
+        {
+            Speak(a, (char)('b' + i));
+        }
+
+        a.Take();
+        return a;
+    }
+
+    private static void Speak(EngineHarness a, char member) => a.Hear(member, TestNodes.Says(member, MemberState.Alive));
+
+    /// <summary>Probes a member until its machine refuses the connection. Returns the ping requests.</summary>
+    private static List<(SentPacket Packet, ProbeMessage Probe)> Refuse(EngineHarness a, char member)
+    {
+        a.Do((engine, now) => engine.OnClosed(now, TestNodes.Endpoint(member)));
+        a.Advance(Timing.ProbeTimeout);
+        a.Do((engine, now) => engine.OnUndeliverable(now, TestNodes.Endpoint(member), refused: true));
+        return Take(a, MessageKind.PingRequest);
+    }
+
+    private static List<(SentPacket Packet, ProbeMessage Probe)> Take(EngineHarness a, MessageKind kind)
+    {
+        List<(SentPacket Packet, ProbeMessage Probe)> found = [];
+        foreach (var packet in a.Take())
+        {
+            if (TestPacket.Messages(packet.Bytes) is [var (first, body, _), ..] && first == kind && ProbeMessage.TryRead(body, out var probe))
+            {
+                found.Add((packet, probe));
+            }
+        }
+
+        return found;
+    }
+}
