@@ -47,6 +47,17 @@ public sealed partial class GossipNode
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public Task<Explanation?> ExplainAsync(NodeId id, CancellationToken cancellationToken = default) => _explanations.ExplainAsync(id, cancellationToken);
 
+    /// <summary>Checks whether a member that refuses connections may be running behind a firewall. The call sends nothing.</summary>
+    /// <param name="member">The member's process.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>
+    /// True if the process has a connection to this node, had one when it was declared dead seconds ago, or has recently answered despite a refusal.
+    /// False does not prove that it has ended.
+    /// </returns>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    public Task<bool> HasSignOfLifeAsync(NodeInstance member, CancellationToken cancellationToken = default) =>
+        _explanations.HasSignOfLifeAsync(member, cancellationToken);
+
     /// <summary>Gets the current activity of a member or of this node: its messages, handlers, health score and latest probe.</summary>
     /// <param name="id">The member.</param>
     /// <param name="cancellationToken">Cancels the request.</param>

@@ -1,3 +1,4 @@
+using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
 using Gossip.Wire;
@@ -41,6 +42,15 @@ internal sealed class Explanations
     {
         var local = await ExplainLocallyAsync(id, cancellationToken).ConfigureAwait(false);
         return local is null || _node.SpreadsFacts ? local : await AskAsync(local, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<bool> HasSignOfLifeAsync(NodeInstance instance, CancellationToken cancellationToken)
+    {
+        var pump = _node.GetRunningRuntime(nameof(HasSignOfLifeAsync)).Pump;
+        return await pump.CallAsync(
+            (engine, now) => engine.Table.TryFind(instance.Id, out var member) && member.Instance == instance
+                && SignsOfLife.Exist(engine, member, pump.Links.Find(instance.Id) == instance, now.Ticks),
+            cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Explains the state of a member from this node's own observations and the reports of other members.</summary>

@@ -24,12 +24,16 @@ internal static class DeathProof
     public static EndPoint[] EndpointsOf(SiloAddress silo, global::Gossip.ClusterMember member) =>
         [silo.Endpoint, member is { Address.Port: 0, WebAddress: { } web } ? new DnsEndPoint(web.IdnHost, web.Port) : member.Address];
 
-    /// <summary>Whether all endpoints refuse connections.</summary>
-    public static async Task<bool> AllRefuseConnectionsAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken) =>
-        Array.TrueForAll(
-            await Task.WhenAll(endpoints.Select(endpoint => IsRefusedAsync(endpoint, cancellationToken))).ConfigureAwait(false), static isRefused => isRefused);
+    /// <summary>Connects to the endpoints, and returns whether all of them refuse, and whether all of them accept.</summary>
+    public static async Task<(bool AllRefuse, bool AllAccept)> CheckAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken)
+    {
+        var results = await Task.WhenAll(endpoints.Select(endpoint => ConnectAsync(endpoint, cancellationToken))).ConfigureAwait(false);
+        return (
+            Array.TrueForAll(results, static result => result == SocketError.ConnectionRefused),
+            Array.TrueForAll(results, static result => result == SocketError.Success));
+    }
 
-    private static async Task<bool> IsRefusedAsync(EndPoint endpoint, CancellationToken cancellationToken)
+    private static async Task<SocketError> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken)
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(ConnectTimeout);
@@ -39,15 +43,15 @@ internal static class DeathProof
                 ? (await Dns.GetHostAddressesAsync(name.Host, timeoutSource.Token).ConfigureAwait(false), name.Port)
                 : (new[] { ((IPEndPoint)endpoint).Address }, ((IPEndPoint)endpoint).Port);
             using var socket = await QuickRefusal.ConnectAsync(addresses, port, timeoutSource.Token).ConfigureAwait(false);
-            return false;
+            return SocketError.Success;
         }
         catch (SocketException e)
         {
-            return e.SocketErrorCode == SocketError.ConnectionRefused;
+            return e.SocketErrorCode;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return false;
+            return SocketError.TimedOut;
         }
     }
 }

@@ -12,7 +12,7 @@ namespace Orleans.Clustering.Gossip;
 /// <remarks>
 /// Two votes are enough, so silos start reporting two at a time, in the order of their addresses. Each silo keeps checking the suspect's ports until Orleans'
 /// membership shows the suspect as dead. A single check is not enough, because Orleans queues reports and drops any that conflict with another write. Also, a
-/// paused process may end later.
+/// paused process may end later. A firewall refuses connections too, so a suspect with a sign of life counts as merely unresponsive.
 /// </remarks>
 internal sealed partial class DeathReporter(
     SiloNode silo, DeathVotes votes, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger) : SiloTask
@@ -55,9 +55,12 @@ internal sealed partial class DeathReporter(
 
         async Task ReportEndAsync()
         {
+            var wasOpen = false; // ports that close during the silence show an end, and not a firewall
             for (var pause = DelayPerPair; IsReportPending(); pause = pause * 2 < MaxCheckInterval ? pause * 2 : MaxCheckInterval)
             {
-                if (await DeathProof.AllRefuseConnectionsAsync(DeathProof.EndpointsOf(address, suspect), Stopping).ConfigureAwait(false))
+                var (allRefuse, allAccept) = await DeathProof.CheckAsync(DeathProof.EndpointsOf(address, suspect), Stopping).ConfigureAwait(false);
+                wasOpen |= allAccept;
+                if (allRefuse && (wasOpen || !await silo.Node.HasSignOfLifeAsync(suspect.Instance, Stopping).ConfigureAwait(false)) && IsReportPending())
                 {
                     await TellOrleansAsync(membership, address, isVote: true).ConfigureAwait(false);
                 }

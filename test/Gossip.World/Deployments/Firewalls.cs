@@ -32,4 +32,35 @@ internal static class Firewalls
 
         await fault;
     }
+
+    /// <summary>Behind a firewall, only the sign of life tells a pause from a crash. It must outlast gossip's verdict, but not a crash.</summary>
+    public static async Task PauseThenCrashAsync(Deployment cluster)
+    {
+        var (observer, victim) = (cluster[0], cluster[1]);
+        var instance = victim.Node.View.Local.Instance;
+        var pause = cluster.Faults.PauseAsync(victim.Process, 5);
+        while (!pause.IsCompleted)
+        {
+            if (!await observer.Node.HasSignOfLifeAsync(instance))
+            {
+                throw new ViolationException("firewall", $"{observer} has no sign of life of {victim}, which only pauses");
+            }
+
+            await cluster.World.PassAsync(Step);
+        }
+
+        await pause;
+        await Recovery.DemandWorkingAsync(cluster);
+        await cluster.CrashAsync(victim);
+        for (var passed = 0.0; passed < 3; passed += Step)
+        {
+            await cluster.World.PassAsync(Step);
+            if (observer.Node.View.Find(instance.Id)?.State != MemberState.Alive && await observer.Node.HasSignOfLifeAsync(instance))
+            {
+                throw new ViolationException("firewall", $"{observer} has a sign of life of {victim}, which has crashed");
+            }
+        }
+
+        await cluster.StartAsync(victim);
+    }
 }

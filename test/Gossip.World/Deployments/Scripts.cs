@@ -15,6 +15,7 @@ internal static class Scripts
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
         ["cut-link-one-way"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30, isOneWay: true)),
         ["firewall-rejects-all-but-one"] = On(Firewalls.Eight, Firewalls.RejectAllButOneAsync),
+        ["sign-of-life"] = On(new(3, Seeds: 1), Firewalls.PauseThenCrashAsync),
         ["delays-around-cuts"] = On(new(3, Seeds: 3), CutDelays.PlayAsync),
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
         ["client-through-rolling-update"] = On(new(3, Seeds: 3), RollBesideClientAsync),

@@ -51,6 +51,22 @@ public sealed class DeathReporterTests
     }
 
     [Fact]
+    public async Task Silo_whose_ports_refuse_is_not_reported_while_it_is_connected()
+    {
+        using var orleans = new Membership(isPaused: false);
+        await using var cluster = await Providers.StartAsync(2);
+        var (reporter, other) = (cluster.Handle(0), cluster.Handle(1).Node);
+        await orleans.JoinAsync(reporter.Table);
+        var walled = (await reporter.Node.WaitForMembersAsync(2, Token)).Find(other.Id)! with { Address = orleans.Silo.Endpoint };
+
+        var reporting = reporter.Part<DeathReporter>().ReportAsync(orleans, walled, orleans.Silo);
+        await Awaiting.UntilAsync(() => reporting.IsCompleted || orleans.Reads > 4); // a check that reports needs four reads
+
+        Assert.False(orleans.Killed.IsCompleted);
+        await orleans.TryKill(orleans.Silo); // ends the report
+    }
+
+    [Fact]
     public async Task Silent_silo_is_reported_only_after_ReportDeathsAfter()
     {
         using var orleans = new Membership(isPaused: true);
@@ -188,6 +204,7 @@ public sealed class DeathReporterTests
         private readonly TaskCompletionSource _killed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly Socket _port = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         private readonly int _others;
+        private int _reads;
 
         public Membership(bool isPaused, int others = 0)
         {
@@ -204,10 +221,12 @@ public sealed class DeathReporterTests
 
         public Task Killed => _killed.Task;
 
+        public int Reads => Volatile.Read(ref _reads);
+
         public ClusterMembershipSnapshot CurrentSnapshot => new(
             Enumerable.Range(0, _others).Select(static _ => Entries.New().SiloAddress).Append(Silo).ToImmutableDictionary(
                 static silo => silo, silo => new Orleans.Runtime.ClusterMember(silo, silo.Equals(Silo) && _killed.Task.IsCompleted ? SiloStatus.Dead : SiloStatus.Active, "silo")),
-            new MembershipVersion(1));
+            new MembershipVersion(Interlocked.Increment(ref _reads)));
 
         /// <summary>Adds the silo to the table.</summary>
         public async Task JoinAsync(IMembershipTable table)

@@ -57,6 +57,8 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>The evidence that explains the member's state, or null if none has been recorded.</summary>
     public EvidenceLog? Evidence { get; set; }
 
+    public SignsOfLife Signs { get; set; }
+
     /// <summary>Whether the <see cref="ProbeSchedule"/> holds the member.</summary>
     public bool Scheduled { get; set; }
 
@@ -110,6 +112,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         Evidence = null;
         LastFrame = null;
         Accuser = default;
+        Signs = default;
         FactsRequestDeadline = 0;
         MarkChanged();
     }

@@ -268,6 +268,11 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
             {
                 if (engineEvent is { Kind: EngineEventKind.StateChanged, Before: not (MemberState.Joining or MemberState.Left), After: MemberState.Dead })
                 {
+                    if (_engine.Table.TryFind(engineEvent.Subject.Id, out var dead) && dead.Instance == engineEvent.Subject)
+                    {
+                        dead.Signs = dead.Signs with { DiedConnected = Links.Find(dead.Id) == dead.Instance };
+                    }
+
                     Links.Disconnect(engineEvent.Subject, engineEvent.Endpoint);
                 }
 

@@ -83,6 +83,23 @@ public sealed class FirewallTests
         Assert.Equal(Question, Assert.Single(Take(a, MessageKind.Ack)).Probe.Sequence);
     }
 
+    [Fact]
+    public void Answer_despite_a_refusal_is_a_sign_of_life_for_a_while()
+    {
+        var a = Start(2);
+        Refuse(a, 'b');
+        Assert.False(HasSignAfter(0));
+
+        Speak(a, 'b');
+        Assert.True(HasSignAfter(6));
+        Assert.False(HasSignAfter(20));
+
+        a.Hear('c', TestNodes.Says('b', MemberState.Alive, generation: 2));
+        Assert.False(HasSignAfter(0));
+
+        bool HasSignAfter(int probes) => SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, a.Now.Ticks + (Timing.ProbeInterval.Ticks * probes));
+    }
+
     private static EngineHarness Start(int others)
     {
         var a = new EngineHarness(TestNodes.Options('a') with { Timing = Timing });

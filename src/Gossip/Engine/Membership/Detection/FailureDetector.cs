@@ -161,6 +161,11 @@ internal sealed class FailureDetector
             End(probe);
             _context.Options.ProbeCounters.OnAnswered(probe.Target, TimeSpan.FromTicks(_context.Now.Ticks - probe.Started));
             _context.Awareness.Improve();
+            if (probe.Refused && probe.Instance == probe.Target.Instance)
+            {
+                probe.Target.Signs = probe.Target.Signs with { OutlivedRefusalAt = _context.Now.Ticks };
+            }
+
             if (probe.Target.Path.LastAnswer < probe.Started)
             {
                 _paths.Check(probe.Target); // the member is running, but did not answer the datagram

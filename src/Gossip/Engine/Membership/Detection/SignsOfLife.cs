@@ -1,0 +1,20 @@
+namespace Gossip.Engine;
+
+/// <summary>The reasons to believe that a member's process runs, even if its machine refuses connections. They expire, because it can still end.</summary>
+/// <param name="OutlivedRefusalAt">The time at which the member last answered a probe whose connection was refused, in engine ticks.</param>
+/// <param name="DiedConnected">Whether the member had an open connection when it was declared dead. This node has then closed it.</param>
+internal readonly record struct SignsOfLife(long? OutlivedRefusalAt, bool DiedConnected)
+{
+    /// <summary>Whether a member has a sign of life. An open connection is one, because the system closes those of an ended process.</summary>
+    public static bool Exist(GossipEngine engine, Member member, bool isConnected, long now)
+    {
+        var (timing, members) = (engine.Options.Timing, engine.Table.PresentCount);
+        var grace = timing.SuspicionMax(members).Ticks;
+        var betweenProbes = timing.ProbeInterval.Ticks * 2 * members; // SWIM §4.3
+        var wasConnected = member is { State: MemberState.Dead, Signs.DiedConnected: true } && now - member.StateSince < grace;
+
+        // A link over HTTP outlasts its process.
+        return ((isConnected || wasConnected) && member.Endpoint.HasSocket && engine.Table.Local.Endpoint.HasSocket)
+            || (member.Signs.OutlivedRefusalAt is { } at && now - at < betweenProbes + grace);
+    }
+}
