@@ -30,8 +30,7 @@ public sealed class FirewallTests
     [Fact]
     public void Refused_probe_is_answered_by_a_member_that_is_no_witness()
     {
-        var a = Start(Many);
-        var requests = Refuse(a, 'b');
+        var (a, requests) = Sampled().First();
         Assert.Equal(Many - 1, requests.Count(static request => request.Probe.Endpoint.IsNone));
 
         var (packet, probe) = requests.GroupBy(static request => request.Packet.To).First(static group => !group.Skip(1).Any()).Single();
@@ -44,11 +43,32 @@ public sealed class FirewallTests
     [Fact]
     public void Roll_calls_of_a_large_cluster_rest_after_a_crash()
     {
-        var a = Start(Many);
-        Refuse(a, 'b');
-        a.Advance(Timing.RefusalTimeout);
+        foreach (var (a, _) in Sampled())
+        {
+            a.Advance(Timing.RefusalTimeout);
+            Assert.DoesNotContain(Refuse(a, 'c'), static request => request.Probe.Endpoint.IsNone);
+        }
+    }
 
-        Assert.DoesNotContain(Refuse(a, 'c'), static request => request.Probe.Endpoint.IsNone);
+    [Fact]
+    public void Only_a_sample_asks_all_members_after_a_closed_connection() => Assert.InRange(Sampled().Count(), 16, 48);
+
+    [Fact]
+    public void Scheduled_probe_always_asks_all_members()
+    {
+        for (var seed = 1; seed <= 10; seed++)
+        {
+            var a = Start(Many, seed, ProtocolTiming.Lan);
+            List<(SentPacket Packet, ProbeMessage Probe)> requests = [];
+            for (var i = 0; i < 10 && requests.Count == 0; i++)
+            {
+                a.Advance(Timing.ProbeTimeout);
+                requests = Take(a, MessageKind.PingRequest);
+            }
+
+            a.Do((engine, now) => engine.OnUndeliverable(now, requests[0].Probe.Endpoint, refused: true));
+            Assert.Equal(Many - 1, Take(a, MessageKind.PingRequest).Count(static request => request.Probe.Endpoint.IsNone));
+        }
     }
 
     [Theory]
@@ -100,9 +120,14 @@ public sealed class FirewallTests
         bool HasSignAfter(int probes) => SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, a.Now.Ticks + (Timing.ProbeInterval.Ticks * probes));
     }
 
-    private static EngineHarness Start(int others)
+    /// <summary>Has b refuse many nodes of a large cluster. Returns those that ask all members.</summary>
+    private static IEnumerable<(EngineHarness Node, List<(SentPacket Packet, ProbeMessage Probe)> Requests)> Sampled() =>
+        Enumerable.Range(1, Many).Select(static seed => Start(Many, seed)).Select(static a => (Node: a, Requests: Refuse(a, 'b')))
+            .Where(static run => run.Requests.Exists(static request => request.Probe.Endpoint.IsNone));
+
+    private static EngineHarness Start(int others, int seed = 1, ProtocolTiming? timing = null)
     {
-        var a = new EngineHarness(TestNodes.Options('a') with { Timing = Timing });
+        var a = new EngineHarness(TestNodes.Options('a', (ulong)seed) with { Timing = timing ?? Timing });
         a.Do(static (engine, now) => engine.Start(now, joining: false));
         for (var i = 0; i < others; i++)
         {

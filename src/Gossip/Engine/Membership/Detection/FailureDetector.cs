@@ -80,7 +80,7 @@ internal sealed class FailureDetector
             _nextProbe = now + _context.Awareness.Scale(_context.Timing.ProbeInterval);
             if (_schedule.Next() is { } member)
             {
-                StartProbe(member);
+                StartProbe(member, skipsSampling: true);
             }
         }
 
@@ -97,7 +97,7 @@ internal sealed class FailureDetector
     }
 
     /// <summary>Probes a member at once, outside the schedule.</summary>
-    public void StartProbe(Member member)
+    public void StartProbe(Member member, bool skipsSampling = false)
     {
         if (_probes.Count >= MaxProbes || IsBeingProbed(member))
         {
@@ -106,6 +106,7 @@ internal sealed class FailureDetector
 
         var probe = _pool.TryPop(out var pooled) ? pooled : new Probe(member);
         probe.Begin(member, NextSequence(), _context.Now.Ticks, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.ProbeTimeout));
+        probe.SkipsSampling = skipsSampling;
         _probes.Add(probe);
         _context.Options.ProbeCounters.OnSent();
         SendPing(member, probe.Sequence);

@@ -22,6 +22,9 @@ internal sealed class Probe(Member target)
 
     public bool Refused { get; set; }
 
+    /// <summary>Whether the probe may have a <see cref="RollCall"/> even if it is not in the sample.</summary>
+    public bool SkipsSampling { get; set; }
+
     /// <summary>Whether the probe has a <see cref="RollCall"/>, so that the acknowledgement of any member counts.</summary>
     public bool HasAskedAll { get; set; }
 

@@ -15,6 +15,9 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
     private const int MaxProbes = 3;
     private const int MaxQuestions = 1024;
 
+    /// <summary>The average number of members that ask if all probe at once, as they do when a crash closes their connections.</summary>
+    private const ulong SampleSize = 32;
+
     /// <summary>The average number of unanswered questions that this node may send in a probe interval. It bounds the traffic after many crashes.</summary>
     private const int QuestionsPerInterval = 32;
 
@@ -25,7 +28,9 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
 
     public void Ask(Probe probe)
     {
-        if (Now < _restsUntil || !probe.Target.IsPresent || probes.Count(static other => other.HasAskedAll) >= MaxProbes)
+        // Each node's sequence starts at a random number.
+        var isChosen = probe.SkipsSampling || probe.Sequence % (ulong)Math.Max(1, context.Table.PresentCount) < SampleSize;
+        if (!isChosen || Now < _restsUntil || !probe.Target.IsPresent || probes.Count(static other => other.HasAskedAll) >= MaxProbes)
         {
             return;
         }
