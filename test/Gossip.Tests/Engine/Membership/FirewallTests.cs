@@ -104,13 +104,30 @@ public sealed class FirewallTests
     }
 
     [Fact]
-    public void Answer_despite_a_refusal_is_a_sign_of_life_for_a_while()
+    public void Late_packets_of_an_ended_process_cost_one_more_probe()
     {
         var a = Start(2);
         Refuse(a, 'b');
+        Speak(a, 'b');
+        Speak(a, 'b');
+        RefuseRunningProbe(a, 'b');
+        a.Advance(Timing.RefusalTimeout);
+
+        Assert.Equal(MemberState.Suspect, a.Member('b').State);
+        Assert.False(SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, a.Now.Ticks));
+    }
+
+    [Fact]
+    public void Second_answer_despite_a_refusal_is_a_sign_of_life_for_a_while()
+    {
+        var a = Start(2);
+        Refuse(a, 'b');
+        Speak(a, 'b');
+        RefuseRunningProbe(a, 'b');
         Assert.False(HasSignAfter(0));
 
         Speak(a, 'b');
+        Assert.Empty(RefuseRunningProbe(a, 'b')); // no third probe follows
         Assert.True(HasSignAfter(6));
         Assert.False(HasSignAfter(20));
 
@@ -144,6 +161,11 @@ public sealed class FirewallTests
     private static List<(SentPacket Packet, ProbeMessage Probe)> Refuse(EngineHarness a, char member)
     {
         a.Do((engine, now) => engine.OnClosed(now, TestNodes.Endpoint(member)));
+        return RefuseRunningProbe(a, member);
+    }
+
+    private static List<(SentPacket Packet, ProbeMessage Probe)> RefuseRunningProbe(EngineHarness a, char member)
+    {
         a.Advance(Timing.ProbeTimeout);
         a.Do((engine, now) => engine.OnUndeliverable(now, TestNodes.Endpoint(member), refused: true));
         return Take(a, MessageKind.PingRequest);

@@ -97,7 +97,7 @@ internal sealed class FailureDetector
     }
 
     /// <summary>Probes a member at once, outside the schedule.</summary>
-    public void StartProbe(Member member, bool skipsSampling = false)
+    public void StartProbe(Member member, bool skipsSampling = false, bool isConfirmation = false)
     {
         if (_probes.Count >= MaxProbes || IsBeingProbed(member))
         {
@@ -106,7 +106,7 @@ internal sealed class FailureDetector
 
         var probe = _pool.TryPop(out var pooled) ? pooled : new Probe(member);
         probe.Begin(member, NextSequence(), _context.Now.Ticks, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.ProbeTimeout));
-        probe.SkipsSampling = skipsSampling;
+        (probe.SkipsSampling, probe.IsConfirmation) = (skipsSampling, isConfirmation);
         _probes.Add(probe);
         _context.Options.ProbeCounters.OnSent();
         SendPing(member, probe.Sequence);
@@ -162,7 +162,7 @@ internal sealed class FailureDetector
             End(probe);
             _context.Options.ProbeCounters.OnAnswered(probe.Target, TimeSpan.FromTicks(_context.Now.Ticks - probe.Started));
             _context.Awareness.Improve();
-            if (probe.Refused && probe.Instance == probe.Target.Instance)
+            if (probe.IsConfirmation && probe.Instance == probe.Target.Instance)
             {
                 probe.Target.Signs = probe.Target.Signs with { OutlivedRefusalAt = _context.Now.Ticks };
             }
@@ -170,6 +170,12 @@ internal sealed class FailureDetector
             if (probe.Target.Path.LastAnswer < probe.Started)
             {
                 _paths.Check(probe.Target); // the member is running, but did not answer the datagram
+            }
+
+            // The answer may be an ended process's last packet, which a stalled member read late. This comes last, because it reuses the pooled probe.
+            if (probe is { Refused: true, IsConfirmation: false } && probe.Instance == probe.Target.Instance)
+            {
+                StartProbe(probe.Target, skipsSampling: probe.HasAskedAll, isConfirmation: true);
             }
         }
     }

@@ -22,6 +22,9 @@ internal sealed class Probe(Member target)
 
     public bool Refused { get; set; }
 
+    /// <summary>Whether the probe repeats one that was answered despite a refusal.</summary>
+    public bool IsConfirmation { get; set; }
+
     /// <summary>Whether the probe may have a <see cref="RollCall"/> even if it is not in the sample.</summary>
     public bool SkipsSampling { get; set; }
 

@@ -1,7 +1,7 @@
 namespace Gossip.Engine;
 
 /// <summary>The reasons to believe that a member's process runs, even if its machine refuses connections. They expire, because it can still end.</summary>
-/// <param name="OutlivedRefusalAt">The time at which the member last answered a probe whose connection was refused, in engine ticks.</param>
+/// <param name="OutlivedRefusalAt">The time at which the member last answered both a refused probe and the next one, in engine ticks.</param>
 /// <param name="DiedConnected">Whether the member had an open connection when it was declared dead. This node has then closed it.</param>
 internal readonly record struct SignsOfLife(long? OutlivedRefusalAt, bool DiedConnected)
 {
