@@ -51,7 +51,7 @@ public sealed partial class GossipNode
     /// <param name="member">The member's process.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>
-    /// True if the process has a connection to this node, had one when it was declared dead seconds ago, or has recently answered despite a refusal.
+    /// True if the process has a connection to this node or has recently answered despite a refusal, or if that held when it was declared dead.
     /// False does not prove that it has ended.
     /// </returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>

@@ -137,6 +137,22 @@ public sealed class FirewallTests
         bool HasSignAfter(int probes) => SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, a.Now.Ticks + (Timing.ProbeInterval.Ticks * probes));
     }
 
+    [Theory]
+    [InlineData(true, null, true)]
+    [InlineData(false, 0L, true)]
+    [InlineData(false, null, false)]
+    public void Dead_member_keeps_its_signs_of_life(bool diedConnected, long? answeredAt, bool expected)
+    {
+        var a = Start(2);
+        Refuse(a, 'b');
+        a.Advance(Timing.RefusalTimeout);
+        a.Hear('c', TestNodes.Says('b', MemberState.Dead));
+        a.Member('b').Signs = new SignsOfLife(answeredAt, diedConnected);
+
+        Assert.Equal(MemberState.Dead, a.Member('b').State);
+        Assert.Equal(expected, SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, Timing.ProbeInterval.Ticks * 100));
+    }
+
     /// <summary>Has b refuse many nodes of a large cluster. Returns those that ask all members.</summary>
     private static IEnumerable<(EngineHarness Node, List<(SentPacket Packet, ProbeMessage Probe)> Requests)> Sampled() =>
         Enumerable.Range(1, Many).Select(static seed => Start(Many, seed)).Select(static a => (Node: a, Requests: Refuse(a, 'b')))

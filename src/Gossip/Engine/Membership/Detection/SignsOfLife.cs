@@ -1,6 +1,7 @@
 namespace Gossip.Engine;
 
-/// <summary>The reasons to believe that a member's process runs, even if its machine refuses connections. They expire, because it can still end.</summary>
+/// <summary>The reasons to believe that a member's process runs, even if its machine refuses connections.</summary>
+/// <remarks>An answer expires, because the process can still end. A dead member keeps its signs, because a pause can have any length.</remarks>
 /// <param name="OutlivedRefusalAt">The time at which the member last answered both a refused probe and the next one, in engine ticks.</param>
 /// <param name="DiedConnected">Whether the member had an open connection when it was declared dead. This node has then closed it.</param>
 internal readonly record struct SignsOfLife(long? OutlivedRefusalAt, bool DiedConnected)
@@ -11,10 +12,11 @@ internal readonly record struct SignsOfLife(long? OutlivedRefusalAt, bool DiedCo
         var (timing, members) = (engine.Options.Timing, engine.Table.PresentCount);
         var grace = timing.SuspicionMax(members).Ticks;
         var betweenProbes = timing.ProbeInterval.Ticks * 2 * members; // SWIM §4.3
-        var wasConnected = member is { State: MemberState.Dead, Signs.DiedConnected: true } && now - member.StateSince < grace;
+        var wasConnected = member is { State: MemberState.Dead, Signs.DiedConnected: true };
+        var judgedAt = member.State == MemberState.Dead ? member.StateSince : now;
 
         // A link over HTTP outlasts its process.
         return ((isConnected || wasConnected) && member.Endpoint.HasSocket && engine.Table.Local.Endpoint.HasSocket)
-            || (member.Signs.OutlivedRefusalAt is { } at && now - at < betweenProbes + grace);
+            || (member.Signs.OutlivedRefusalAt is { } at && judgedAt - at < betweenProbes + grace);
     }
 }
