@@ -105,15 +105,14 @@ internal sealed class PacketComposer(EngineContext context)
     }
 
     /// <summary>
-    /// Lets the probe that was just sent to a member overtake large frames, unless datagrams reach that member. Not every ping may do so: a joining node takes
+    /// Lets the probe that was just sent to a member overtake large frames, unless it travels as a datagram. Not every ping may do so: a joining node takes
     /// an acknowledgement as proof that its earlier frames have arrived.
     /// </summary>
     public void AllowBypass(Member member)
     {
         var transmits = context.Outbox.Transmits;
-        var lacksUdp = context.Self.StreamOnly || member.StreamOnly || !member.Endpoint.HasSocket
-            || (transmits[^1].Path == TransmitPath.Stream && member.Path.LastAnswer == long.MinValue); // large frames also delay the verdict on a firewall
-        if (lacksUdp && (member.Features & NodeFeatures.ProbeBypass) != NodeFeatures.None && !context.Options.IsClient)
+        var isFrame = transmits[^1].Path == TransmitPath.Stream || context.Self.StreamOnly || !member.Endpoint.HasSocket;
+        if (isFrame && (member.Features & NodeFeatures.ProbeBypass) != NodeFeatures.None && !context.Options.IsClient)
         {
             transmits[^1] = transmits[^1] with { MayBypass = true };
         }

@@ -12,9 +12,10 @@ public sealed class ProbeBypassTests
     [Theory]
     [InlineData("tcp only", true)]
     [InlineData("no datagram answered", true)]
+    [InlineData("udp worked once", true)]
     [InlineData("udp works", false)]
     [InlineData("older version", false)]
-    public void Probe_may_bypass_only_without_udp_and_with_the_feature(string peer, bool expected)
+    public void Probe_may_bypass_only_as_a_frame_and_with_the_feature(string peer, bool expected)
     {
         var context = TestNodes.Context(TestNodes.Options('a'));
         var member = context.AddAlive('b');
@@ -26,9 +27,20 @@ public sealed class ProbeBypassTests
         }
 
         var writer = context.Packets.BeginDatagram();
-        context.Packets.SendFrame(ref writer, member);
+        context.Packets.SendTo(ref writer, member, peer is "udp works" ? TransmitPath.Datagram : TransmitPath.Stream);
         context.Packets.AllowBypass(member);
         Assert.Equal(expected, Assert.Single(context.Outbox.Transmits).MayBypass);
+    }
+
+    [Fact]
+    public void Question_of_a_roll_call_may_bypass()
+    {
+        var context = TestNodes.Context(TestNodes.Options('a'));
+        var (target, asked) = (context.AddAlive('b'), context.AddAlive('c'));
+        (asked.Features, asked.Traits) = (NodeFeatures.All, MemberTraits.StreamOnly);
+
+        new RollCall(context, [], static _ => { }).Ask(new Probe(target));
+        Assert.True(Assert.Single(context.Outbox.Transmits).MayBypass);
     }
 
     [Theory]

@@ -323,6 +323,7 @@ internal sealed class FailureDetector
         }
 
         PingOn(TransmitPath.Stream, member, NextSequence());
+        _context.Packets.AllowBypass(member);
         Relay.PingOnLastConnection(member, NextSequence());
     }
 

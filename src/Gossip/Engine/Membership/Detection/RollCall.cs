@@ -43,6 +43,7 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
                 var writer = context.Packets.BeginDatagram();
                 new ProbeMessage { Sequence = probe.Sequence, Target = probe.Instance }.Write(ref writer, MessageKind.PingRequest);
                 context.Packets.SendTo(ref writer, member);
+                context.Packets.AllowBypass(member);
             }
         }
     }
