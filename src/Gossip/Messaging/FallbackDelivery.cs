@@ -5,8 +5,8 @@ namespace Gossip.Messaging;
 /// <summary>Sends reliable messages and requests to nodes for which <see cref="LaneTable.Find"/> has no lane. The bodies are encoded envelopes.</summary>
 internal interface IFallbackSender
 {
-    /// <summary>Whether a call to this generation of a node waits for its outcome.</summary>
-    bool HasCallsTo(NodeInstance node);
+    /// <summary>Whether a reliable message to this generation of a node waits for its outcome. Requests do not count, because they have no order.</summary>
+    bool HasMessagesTo(NodeInstance node);
 
     ValueTask<SendResult> SendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken);
 

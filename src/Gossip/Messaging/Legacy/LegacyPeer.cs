@@ -21,6 +21,9 @@ internal sealed class LegacyPeer(NodeInstance instance, ulong lastSequence)
 
     public bool IsIdle => _unanswered.Count == 0 && _waiting.Count == 0;
 
+    /// <summary>Whether a message is unanswered. Others wait only behind such a message.</summary>
+    public bool HasMessages => _oldest <= _lastMessage;
+
     public ulong LastSequence => Math.Max(_lastMessage, _lastRequest);
 
     public LegacyCall? Find(MessageMode mode, ulong sequence) => _unanswered.GetValueOrDefault((mode, sequence));

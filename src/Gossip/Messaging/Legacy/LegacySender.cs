@@ -28,7 +28,7 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
     /// <summary>The number of targets for which this node keeps sequence numbers.</summary>
     public int KnownPeers => _peers.Count;
 
-    public bool HasCallsTo(NodeInstance node)
+    public bool HasMessagesTo(NodeInstance node)
     {
         if (Count == 0)
         {
@@ -39,13 +39,13 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         {
             foreach (var call in _withoutSlot)
             {
-                if (call.Target == node)
+                if (call.Target == node && call.Mode == MessageMode.Reliable)
                 {
                     return true;
                 }
             }
 
-            return _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node && !peer.IsIdle;
+            return _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node && peer.HasMessages;
         }
     }
 

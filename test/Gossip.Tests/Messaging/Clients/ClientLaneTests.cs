@@ -67,6 +67,24 @@ public sealed class ClientLaneTests
     }
 
     [Fact]
+    public async Task Running_request_of_the_old_format_keeps_no_message_from_the_lane()
+    {
+        var reply = new TaskCompletionSource<MessagePayload>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var handler = _client.Messages.HandleRequest(TestCluster.Type, (_, _) => new ValueTask<MessagePayload>(reply.Task));
+        var request = _member.Messages.RequestAsync(
+            _client.Id, TestCluster.Type, MessagePayload.Empty, new RequestOptions { Timeout = TimeSpan.FromHours(1) }, Token);
+        Announce(_client.Self);
+
+        var send = SendAsync("a");
+        var hasLane = _member.Messages.Service.ClientPeers.Contains(_client.Id);
+        reply.SetResult(MessagePayload.Empty);
+
+        await _cluster.Run(request);
+        Assert.True((await _cluster.Run(send)).Succeeded);
+        Assert.True(hasLane);
+    }
+
+    [Fact]
     public async Task Disconnected_client_is_unreachable_at_once_and_can_return()
     {
         Announce(_client.Self);

@@ -54,9 +54,9 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     /// </summary>
     public LanePeer? Find(in Target.Recipient recipient)
     {
-        if (recipient.IsClient && Fallback?.HasCallsTo(recipient.Instance) == true)
+        if (recipient.IsClient && Fallback?.HasMessagesTo(recipient.Instance) == true)
         {
-            return null; // a lane could overtake the calls that began before the client's features arrived
+            return null; // a lane could overtake the messages that began before the client's features arrived
         }
 
         if (_peers.TryGetValue(recipient.Instance.Id, out var peer) && peer.Instance == recipient.Instance)
