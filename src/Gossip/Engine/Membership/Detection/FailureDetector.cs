@@ -131,7 +131,7 @@ internal sealed class FailureDetector
         }
     }
 
-    /// <summary>Handles any packet of a member. After a refused connection it counts as an answer, because an ended process sends nothing.</summary>
+    /// <summary>Handles any membership packet. After a refused connection it counts as an answer, because an ended process sends nothing.</summary>
     public void OnPacket(Member sender, in PacketSource source)
     {
         if (source.IsStream)

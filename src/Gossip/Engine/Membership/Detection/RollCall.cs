@@ -3,8 +3,8 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// Asks all members whether they receive anything from the target of a probe, after its machine has refused a connection. Any packet counts, because a
-/// firewall can keep all pings from a process that still sends.
+/// Asks all members whether they receive a membership packet from the target of a probe, after its machine has refused a connection. It need not be an ack,
+/// because a firewall can keep all pings from a process that still sends.
 /// </summary>
 /// <remarks>
 /// The question is a ping request without an endpoint, which nodes before version 0.4 ignore. After a crash many members ask at once. So they get no nacks,
