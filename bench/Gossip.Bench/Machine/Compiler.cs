@@ -18,7 +18,9 @@ internal static class Compiler
     /// <summary>The time that this process has spent compiling.</summary>
     public static double Seconds => JitInfo.GetCompilationTime().TotalSeconds;
 
-    /// <summary>Repeats <paramref name="step"/> until <paramref name="readSeconds"/>, the sum of <see cref="Seconds"/> of all processes, hardly rises.</summary>
+    /// <summary>
+    /// Repeats <paramref name="step"/> until <paramref name="readSeconds"/>, the sum of <see cref="Seconds"/> of all processes, hardly rises.
+    /// </summary>
     public static async Task WarmUpAsync(string what, Func<Task<double>> readSeconds, Func<Task> step)
     {
         var (compiled, clock) = (await readSeconds(), Stopwatch.StartNew());
