@@ -75,6 +75,7 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
     [
         new("`SetAsync`, one at a time", Work.Set, 1, SystemName.Etcd, 1.5),
         new("`SetAsync`, 64 at a time", Work.Set, 64, SystemName.Etcd, 5),
+        new("`SetAsync`, 64 at a time, beside its floor", Work.Set, 64, SystemName.Floor, 0),
         new("`GetAsync`, one at a time", Work.Get, 1, SystemName.Etcd, 5),
         new("`GetAsync`, 64 at a time", Work.Get, 64, SystemName.Etcd, 5),
         new("`SetAsync`, one at a time, beside a full store", Work.Set, 1, SystemName.GossipFull, 1.5),

@@ -2,23 +2,35 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Microsoft.Win32.SafeHandles;
 
 namespace Everyday.Bench.Sides;
 
 /// <summary>
 /// The same exchange in a minimal program on bare sockets: encrypted and acknowledged, but without routing, timeouts, retries or metrics.
-/// Messages are counted, and callers continue, on the pool's thread that read the frame.
+/// Messages are counted, and callers continue, on the pool's thread that read the frame. For writes, each of three processes also flushes the frame
+/// to a file, but keeps no entries and takes no vote.
 /// </summary>
 internal sealed class FloorSide : Side
 {
     private const int MaxDatagram = 1400;
 
+    private readonly Dictionary<Work, Call> _calls = []; // the collector would close the sockets of a forgotten one
     private byte[] _key = [];
     private int[] _ports = [];
+    private byte[] _body = Body;
+    private long _logged;
+
+    private SafeFileHandle? Log { get; set; }
 
     public override Task StartAsync(AgentSettings settings)
     {
         (_key, _ports) = (Convert.FromBase64String(settings.Key), settings.Ports);
+        if (settings.Home.Length > 0)
+        {
+            (Log, _body) = (File.OpenHandle(Path.Combine(settings.Home, $"{settings.Number}"), FileMode.Create, FileAccess.Write), new byte[Value.Length]);
+        }
+
         var (listener, datagrams) = (Tcp(), Udp());
         listener.Bind(AddressOf(settings.Number));
         listener.Listen();
@@ -28,11 +40,12 @@ internal sealed class FloorSide : Side
         return Task.CompletedTask;
     }
 
-    public override Call Prepare(Work work) => work switch
+    public override Call Prepare(Work work) => _calls[work] = _calls.GetValueOrDefault(work) ?? work switch
     {
         Work.Publish or Work.Send => Acknowledged(receivers: 1),
         Work.PublishToThree => Acknowledged(receivers: 3),
         Work.PublishBestEffort => BestEffort(),
+        Work.Set => Acknowledged(receivers: 2),
         _ => throw new ArgumentOutOfRangeException(nameof(work)),
     };
 
@@ -54,15 +67,15 @@ internal sealed class FloorSide : Side
     }
 
     /// <summary>Sends what is queued as one frame, and completes its calls when each receiver has acknowledged it.</summary>
-    private static async Task SendAsync(ChannelReader<TaskCompletionSource<bool>> queue, FloorLink[] links)
+    private async Task SendAsync(ChannelReader<TaskCompletionSource<bool>> queue, FloorLink[] links)
     {
         var (content, calls, sent) = (new byte[FloorLink.MaxContent], new List<TaskCompletionSource<bool>>(), 0L);
         while (await queue.WaitToReadAsync())
         {
             var (size, isHandled) = (0, true);
-            for (; size + Body.Length <= content.Length && queue.TryRead(out var call); size += Body.Length, sent++)
+            for (; size + _body.Length <= content.Length && queue.TryRead(out var call); size += _body.Length, sent++)
             {
-                Body.CopyTo(content, size);
+                _body.CopyTo(content, size);
                 calls.Add(call);
             }
 
@@ -71,13 +84,14 @@ internal sealed class FloorSide : Side
                 await link.SendAsync(content.AsSpan(0, size));
             }
 
+            Flush(content.AsSpan(0, size));
             foreach (var link in links)
             {
                 var acknowledgement = await link.ReceiveAsync();
                 isHandled &= BinaryPrimitives.ReadInt64LittleEndian(acknowledgement.Span) == sent;
             }
 
-            calls.ForEach(waiting => waiting.SetResult(isHandled));
+            calls.ForEach(waiting => waiting.SetResult(isHandled && Count()));
             calls.Clear();
         }
     }
@@ -123,7 +137,9 @@ internal sealed class FloorSide : Side
         var (acknowledgement, handled) = (new byte[sizeof(long)], 0L);
         while (true)
         {
-            for (var left = (await link.ReceiveAsync()).Length; left > 0; left -= Body.Length, handled++)
+            var content = await link.ReceiveAsync();
+            Flush(content.Span);
+            for (var left = content.Length; left > 0; left -= _body.Length, handled++)
             {
                 Count();
             }
@@ -133,6 +149,16 @@ internal sealed class FloorSide : Side
                 BinaryPrimitives.WriteInt64LittleEndian(acknowledgement, handled);
                 await link.SendAsync(acknowledgement);
             }
+        }
+    }
+
+    private void Flush(ReadOnlySpan<byte> content)
+    {
+        if (Log is not null)
+        {
+            RandomAccess.Write(Log, content, _logged);
+            RandomAccess.FlushToDisk(Log);
+            _logged += content.Length;
         }
     }
 
