@@ -18,10 +18,10 @@ internal sealed class ChangeLog
     /// <summary>The maximum size of the log in a state that is encoded whole, which must fit in one frame.</summary>
     public const int MaxEncodedBytes = 256 * 1024;
 
-    private readonly ImmutableList<StoredChange> _changes;
+    private readonly ImmutableArray<StoredChange> _changes;
     private readonly DroppedChanges? _dropped;
 
-    public ChangeLog(long startVersion, ImmutableList<StoredChange> changes, int bytes, DroppedChanges? dropped = null, long turnover = 0) =>
+    public ChangeLog(long startVersion, ImmutableArray<StoredChange> changes, int bytes, DroppedChanges? dropped = null, long turnover = 0) =>
         (StartVersion, _changes, Bytes, _dropped, Turnover) = (startVersion, changes, bytes, dropped, turnover);
 
     public static ChangeLog Empty { get; } = new(0, [], 0);
@@ -34,10 +34,13 @@ internal sealed class ChangeLog
     /// <summary>The size of all changes and of the values that they replaced, since this process loaded the log. It is not encoded.</summary>
     public long Turnover { get; }
 
-    public ImmutableList<StoredChange> All => _changes;
+    public ImmutableArray<StoredChange> All => Added.IsEmpty ? _changes : Without(0, ListAdded());
+
+    /// <summary>The changes since the last <see cref="Trim"/>, which moves those of a whole batch into the array in one step.</summary>
+    private ImmutableStack<StoredChange> Added { get; init; } = [];
 
     /// <summary>Gets the changes after a version, oldest first. Returns null if the log has dropped some of them.</summary>
-    public IEnumerable<StoredChange>? Since(long version) => version < StartVersion ? null : Enumerate(IndexAfter(version));
+    public IEnumerable<StoredChange>? Since(long version) => version < StartVersion ? null : After(version);
 
     /// <summary>
     /// Gets the changes of the keys with a prefix after a version, oldest first. Returns null if one may be missing. A dropped change is not missing if it is
@@ -45,7 +48,7 @@ internal sealed class ChangeLog
     /// </summary>
     public IEnumerable<StoredChange>? Since(long version, string prefix, StoreEntries store)
     {
-        var kept = Enumerate(IndexAfter(version)).Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal));
+        var kept = After(version).Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal));
         if (version >= StartVersion)
         {
             return kept;
@@ -66,44 +69,45 @@ internal sealed class ChangeLog
     {
         var (size, replacedSize) = (SizeOf(change), replaced?.Value.Length ?? 0);
         var bytes = Bytes + size + (replaced?.Version > StartVersion ? replacedSize : 0);
-        return new(StartVersion, _changes.Add(change), bytes, _dropped, Turnover + size + replacedSize);
+        return new(StartVersion, _changes, bytes, _dropped, Turnover + size + replacedSize) { Added = Added.Push(change) };
     }
 
     /// <summary>Drops the oldest changes until the log is within its limits. <paramref name="store"/> has the entries whose values do not count.</summary>
     public ChangeLog Trim(StoreEntries store)
     {
-        var (count, startVersion, bytes) = FindCut(MaxBytes, store);
-        if (count == 0)
+        var added = ListAdded();
+        var (count, startVersion, bytes) = FindCut(added, MaxBytes, store);
+        if (count == 0 && added.Length == 0)
         {
             return this;
         }
 
-        var dropped = _dropped ?? new DroppedChanges(StartVersion);
+        var dropped = count == 0 ? _dropped : _dropped ?? new DroppedChanges(StartVersion);
         for (var i = 0; i < count; i++)
         {
-            var change = _changes[i];
-            dropped.Add(change.Key, change.Version);
+            var change = At(i, added);
+            dropped!.Add(change.Key, change.Version);
         }
 
-        return new ChangeLog(startVersion, _changes.RemoveRange(0, count), bytes, dropped, Turnover);
+        return new ChangeLog(startVersion, Without(count, added), bytes, dropped, Turnover);
     }
 
     /// <summary>Gets the latest changes that fit in a state that is encoded whole, and has <paramref name="room"/> bytes left.</summary>
     public ChangeLog ForEncoding(int room, StoreEntries store)
     {
-        var limit = Math.Min(room, MaxEncodedBytes);
-        return Bytes > limit && FindCut(limit, store) is var (count, startVersion, bytes) ? new(startVersion, _changes.RemoveRange(0, count), bytes) : this;
+        var (limit, added) = (Math.Min(room, MaxEncodedBytes), ListAdded());
+        return Bytes > limit && FindCut(added, limit, store) is var (count, startVersion, bytes) ? new(startVersion, Without(count, added), bytes) : this;
     }
 
     public static int SizeOf(StoredChange change) => CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(change.Key);
 
     /// <summary>Finds how many of the oldest changes must go, and the start and the size of the rest.</summary>
-    private (int Count, long StartVersion, int Bytes) FindCut(int maxBytes, StoreEntries store)
+    private (int Count, long StartVersion, int Bytes) FindCut(StoredChange[] added, int maxBytes, StoreEntries store)
     {
-        var (bytes, count, startVersion) = (Bytes, 0, StartVersion);
-        while (count < _changes.Count && (_changes.Count - count > MaxCount || bytes > maxBytes || _changes[count].Version == startVersion))
+        var (bytes, count, startVersion, total) = (Bytes, 0, StartVersion, _changes.Length + added.Length);
+        while (count < total && (total - count > MaxCount || bytes > maxBytes || At(count, added).Version == startVersion))
         {
-            var change = _changes[count++];
+            var change = At(count++, added);
             startVersion = change.Version; // changes of one version are dropped together
             bytes -= SizeOf(change) + (change.Entry is { } entry && store.Find(entry.Key)?.Version != entry.Version ? entry.Value.Length : 0);
         }
@@ -111,23 +115,23 @@ internal sealed class ChangeLog
         return (count, startVersion, bytes);
     }
 
-    private int IndexAfter(long version)
+    private StoredChange[] ListAdded() => Added.IsEmpty ? [] : [.. Added.Reverse()];
+
+    private StoredChange At(int index, StoredChange[] added) => index < _changes.Length ? _changes[index] : added[index - _changes.Length];
+
+    private ImmutableArray<StoredChange> Without(int oldest, StoredChange[] added) =>
+        [.. _changes.AsSpan()[Math.Min(oldest, _changes.Length)..], .. added.AsSpan(Math.Max(oldest - _changes.Length, 0))];
+
+    private IEnumerable<StoredChange> After(long version)
     {
-        int low = 0, high = _changes.Count;
+        var all = All;
+        int low = 0, high = all.Length;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            (low, high) = _changes[middle].Version <= version ? (middle + 1, high) : (low, middle);
+            (low, high) = all[middle].Version <= version ? (middle + 1, high) : (low, middle);
         }
 
-        return low;
-    }
-
-    private IEnumerable<StoredChange> Enumerate(int index)
-    {
-        for (; index < _changes.Count; index++)
-        {
-            yield return _changes[index];
-        }
+        return all.Skip(low);
     }
 }

@@ -84,13 +84,18 @@ internal sealed record CoordinationState : IRegisterState
     /// <summary>Finds the lease of a <see cref="LockRequest"/>.</summary>
     public NodeLease? FindLease(long number) => Locks.Leases.GetValueOrDefault(number);
 
-    public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
+    public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result) =>
+        ApplyInBatch(change, out result) is var after && ReferenceEquals(after, this) ? this : after.EndBatch();
+
+    public IRegisterState EndBatch() => TrimChangeLog();
+
+    public IRegisterState ApplyInBatch(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
     {
         var operationResult = new CoordinationResult(CoordinationOutcome.Unsupported, Version);
 
         // Older library versions cannot decode a large value, so a small store treats it as they do.
         var isSupported = OperationFormat.TryRead(change, out var operation) && (IsLarge || (operation as WriteStore)?.FindLargeValue() is null);
-        var after = isSupported ? Apply(operation, out operationResult) : this;
+        var after = isSupported ? ApplyInBatch(operation, out operationResult) : this;
         result = OperationFormat.Encode(operationResult);
         return after;
     }
@@ -132,7 +137,9 @@ internal sealed record CoordinationState : IRegisterState
     /// Without that record, a delayed duplicate of a refused operation could succeed after its client had received the refusal. Only a lease renewal returns
     /// this object, because a renewal is idempotent and needs no record.
     /// </summary>
-    public CoordinationState Apply(CoordinationChange change, out CoordinationResult result)
+    public CoordinationState Apply(CoordinationChange change, out CoordinationResult result) => ApplyInBatch(change, out result).TrimChangeLog();
+
+    private CoordinationState ApplyInBatch(CoordinationChange change, out CoordinationResult result)
     {
         var baseState = (Version == 0 || Locks.IsPaused) && change.Floor > Version ? StartAtVersion(change.Floor) : this;
         (var after, result) = change switch
@@ -151,7 +158,7 @@ internal sealed record CoordinationState : IRegisterState
                 Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),
             _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Not an operation."),
         };
-        return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after.TrimChangeLog();
+        return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after;
     }
 
     private CoordinationState StartAtVersion(long floor) =>

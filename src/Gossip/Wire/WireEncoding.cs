@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 
 namespace Gossip.Wire;
@@ -14,9 +15,12 @@ internal static class WireEncoding
     /// <summary>The size of the first buffer, unless the item is known to be larger. It is on the stack, so a small item costs one allocation.</summary>
     private const int InitialSize = 1024;
 
+    /// <summary>The size of the second buffer, which is pooled. A usual batch of writes fits in it.</summary>
+    private const int MaxPooledSize = 64 * 1024;
+
     private const int GrowthFactor = 2;
 
-    /// <remarks>The first buffer is not cleared, so <paramref name="write"/> must leave no gap (<see cref="WireWriter.Skip"/>).</remarks>
+    /// <remarks>The first buffers are not cleared, so <paramref name="write"/> must leave no gap (<see cref="WireWriter.Skip"/>).</remarks>
     [SkipLocalsInit]
     public static byte[] Encode<T>(T item, WireBody<T> write, int sizeHint = InitialSize)
     {
@@ -34,12 +38,20 @@ internal static class WireEncoding
 
         for (var size = sizeHint; ; size = checked(size * GrowthFactor))
         {
-            var buffer = new byte[size];
+            var rented = size <= MaxPooledSize ? ArrayPool<byte>.Shared.Rent(MaxPooledSize) : null;
+            var buffer = rented ?? new byte[size];
             var writer = new WireWriter(buffer);
             write(ref writer, item);
-            if (!writer.Overflowed)
+            var encoded = writer.Overflowed ? null : rented is null && writer.Position == size ? buffer : buffer[..writer.Position];
+            if (rented is not null)
             {
-                return writer.Position == size ? buffer : buffer[..writer.Position];
+                ArrayPool<byte>.Shared.Return(rented);
+                size = MaxPooledSize;
+            }
+
+            if (encoded is not null)
+            {
+                return encoded;
             }
         }
     }

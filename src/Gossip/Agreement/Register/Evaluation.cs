@@ -83,7 +83,7 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
             change = change with { Body = amended };
         }
 
-        var after = _state.Apply(change.Body.Span, out result);
+        var after = _state.ApplyInBatch(change.Body.Span, out result);
         if (ReferenceEquals(after, _state))
         {
             return ChangeOutcome.Done;
@@ -168,7 +168,7 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
 
         // A batch of an older library version does not say when its expired sessions were last used.
         Forgotten = Math.Max(start.Forgotten, batch.Forgotten == 0 && !batch.Expired.IsEmpty ? start.Serial : batch.Forgotten),
-        State = _state,
+        State = _state.EndBatch(),
         Unknown = start.Unknown,
     };
 

@@ -21,6 +21,12 @@ internal interface IRegisterState
     /// <returns>The new state, or this object when nothing changes.</returns>
     IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result);
 
+    /// <summary>Like <see cref="Apply"/>, but may leave work that no result depends on to <see cref="EndBatch"/>, which does it once for all changes.</summary>
+    IRegisterState ApplyInBatch(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result) => Apply(change, out result);
+
+    /// <summary>Gets the state that <see cref="Apply"/> would have led to.</summary>
+    IRegisterState EndBatch() => this;
+
     /// <summary>Encodes the whole state, which must not be large.</summary>
     ReadOnlyMemory<byte> Save();
 

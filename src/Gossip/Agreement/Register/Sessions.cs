@@ -132,14 +132,11 @@ internal sealed partial record Session(
     public Session Add(Change change, ReadOnlyMemory<byte> result)
     {
         var (first, results, bytes) = (Math.Max(FirstOutstanding, change.FirstOutstanding), Results, Bytes);
-        foreach (var (sequence, old) in Results)
+        if (first > FirstOutstanding)
         {
-            if (sequence >= first)
-            {
-                break;
-            }
-
-            (results, bytes) = (results.Remove(sequence), bytes - old.Length - ResultOverhead);
+            var ended = Results.TakeWhile(old => old.Key < first).ToList();
+            results = ended.Count == Results.Count ? Empty.Results : Results.RemoveRange(ended.Select(static old => old.Key));
+            bytes -= ended.Sum(static old => old.Value.Length + ResultOverhead);
         }
 
         return this with { FirstOutstanding = first, Results = results.Add(change.Id.Sequence, result), Bytes = bytes + result.Length + ResultOverhead };

@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// Stores the state of an acceptor (a voter) in a directory, as a checkpoint and a log of later records. Records are durable once the log is flushed. When the
-/// log is as large as the checkpoint, a new checkpoint replaces both, so the cost of a write does not grow with the state. A small checkpoint is written at
+/// log has outgrown the checkpoint, a new checkpoint replaces both, so the cost of a write does not grow with the state. A small checkpoint is written at
 /// once. In a directory that has held a large value, it is written in the background, while records go into the next log.
 /// </summary>
 internal sealed class DirectoryStore : IAcceptorStore
@@ -19,6 +19,12 @@ internal sealed class DirectoryStore : IAcceptorStore
 
     /// <summary>How many times longer a byte of small writes takes to replay than a byte of a checkpoint takes to read. Measured: 4 to 7.</summary>
     private const int ReplayCost = 6;
+
+    /// <summary>Writes wait for a small checkpoint, so its log may be this many times as large.</summary>
+    private const int SmallLogFactor = 8;
+
+    /// <summary>The limit of that, as a multiple of the least size. It keeps the next start short.</summary>
+    private const int MaxSmallLogs = 4;
 
     private const int Overhead = 16;
 
@@ -81,7 +87,8 @@ internal sealed class DirectoryStore : IAcceptorStore
     private long LogBytes => (_files?.LogBytes ?? 0) + _log.Bytes;
 
     /// <summary>The size of the logs at which the next checkpoint begins.</summary>
-    private long LogLimit => Math.Max(_minLogBytes, _checkpointBytes);
+    private long LogLimit => Math.Max(
+        _files is null ? Math.Clamp(SmallLogFactor * _checkpointBytes, _minLogBytes, MaxSmallLogs * _minLogBytes) : _minLogBytes, _checkpointBytes);
 
     /// <summary>Opens the store in a directory, or creates it.</summary>
     /// <param name="path">The directory.</param>
