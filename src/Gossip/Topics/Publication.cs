@@ -49,12 +49,18 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     }
 
     /// <summary>Writes the publication into a buffer of at least <see cref="SizeBound"/> bytes, and returns its size.</summary>
-    public int Write(Span<byte> destination)
+    public int Write(Span<byte> destination, Head? head = null)
     {
         var writer = new WireWriter(destination);
-        writer.Text(TopicField, Topic);
-        writer.Number(TypeField, Type);
-        writer.Number(CodecField, (int)Payload.Kind);
+        if (head is null)
+        {
+            WriteHead(ref writer, this);
+        }
+        else
+        {
+            writer.Raw(head.Encoded);
+        }
+
         writer.Bytes(PayloadField, Payload.Encoded.Span);
         writer.Flag(GroupsOnlyField, GroupsOnly);
         if (Origin != default)
@@ -77,13 +83,17 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
 
     /// <summary>
     /// Parses untrusted input. Keeps only the queue groups for which <paramref name="self"/> was chosen. The payload is a slice of
-    /// <paramref name="source"/>, not a copy. <paramref name="known"/> is an earlier topic, which is taken without another check if the bytes are the same.
+    /// <paramref name="source"/>, not a copy. <paramref name="known"/> is an earlier head, which is taken without another check if the bytes are the same.
     /// </summary>
-    public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication, string? known = null)
+    public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication, Head? known = null)
     {
         publication = default;
-        var topic = "";
-        var (type, codec) = (0, 0);
+        var (topic, type, codec) = ("", 0, 0);
+        if (known is not null && source.Span.StartsWith(known.Encoded))
+        {
+            (topic, type, codec, source) = (known.Topic, known.Type, (int)known.Kind, source[known.Encoded.Length..]);
+        }
+
         var groupsOnly = false;
         NodeId origin = default;
         var (originGeneration, number) = (0UL, 0UL);
@@ -94,9 +104,6 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         {
             switch (reader.Field)
             {
-                case TopicField when known is not null && reader.Type == WireType.Bytes && Ascii.Equals(reader.Bytes, known):
-                    topic = known;
-                    break;
                 case TopicField:
                     reader.Read(ref topic, TopicLimits.MaxTopicBytes);
                     break;
@@ -136,7 +143,14 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         return !reader.Malformed
             && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
             && codec is > 0 and <= MessageTypeRegistry.MaxCodec
-            && (ReferenceEquals(topic, known) || TopicSyntax.FindError(topic, isPattern: false, out _) is null);
+            && (ReferenceEquals(topic, known?.Topic) || TopicSyntax.FindError(topic, isPattern: false, out _) is null);
+    }
+
+    private static void WriteHead(ref WireWriter writer, Publication publication)
+    {
+        writer.Text(TopicField, publication.Topic);
+        writer.Number(TypeField, publication.Type);
+        writer.Number(CodecField, (int)publication.Payload.Kind);
     }
 
     private static bool TryReadGroupRecipient(ReadOnlySpan<byte> source, NodeId self, List<GroupRecipient> recipients)
@@ -170,5 +184,23 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         }
 
         return true;
+    }
+
+    /// <summary>The first fields of a publication. The next one mostly repeats them, so they are encoded and checked once for a run of publications.</summary>
+    internal sealed class Head(in Publication first)
+    {
+        public string Topic { get; } = first.Topic;
+
+        public int Type { get; } = first.Type;
+
+        public PayloadKind Kind { get; } = first.Payload.Kind;
+
+        public byte[] Encoded { get; } = WireEncoding.Encode(first, WriteHead);
+
+        /// <summary>Gets the head of a publication, and keeps it in <paramref name="latest"/>. Threads may share that field.</summary>
+        public static Head Of(in Publication publication, ref Head? latest) =>
+            latest is { } head && (head.Type, head.Kind, head.Topic) == (publication.Type, publication.Payload.Kind, publication.Topic)
+                ? head
+                : latest = new Head(publication);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class TopicDelivery
     private readonly HandlerQueue _queue;
     private readonly LocalSubscriptions _local;
     private readonly ResolutionCache<string, Matches> _matches = new(StringComparer.Ordinal);
-    private string? _lastTopic; // most publications repeat it
+    private Publication.Head? _lastHead;
     private long _lastOwnId;
     private uint _turn;
 
@@ -91,12 +91,12 @@ internal sealed class TopicDelivery
     private Answer? Read(in MessagePayload payload, out Publication publication)
     {
         publication = default;
-        if (payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out publication, _lastTopic))
+        if (payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out publication, _lastHead))
         {
             return Answer.Refused("malformed publication");
         }
 
-        _lastTopic = publication.Topic;
+        _ = Publication.Head.Of(publication, ref _lastHead);
         return !_messages.Types.IsKnownCodec((int)publication.Payload.Kind) ? Answer.Refused(Refusal.UnknownCodec((int)publication.Payload.Kind)) : null;
     }
 

@@ -9,10 +9,14 @@ namespace Gossip.Messaging;
 /// <remarks>
 /// The thread that reads datagrams also answers probes, so it must not run application code: a slow handler would get the node declared dead. That includes
 /// inline handlers (<c>HandleInline</c>), which run on the reading thread only for reliable messages. Messages for inline handlers wait in a bounded queue, and
-/// one pool thread runs the handlers. A burst that would overflow the handler queue waits in another one, and is unpacked in turns with the handlers.
+/// one pool thread runs the handlers. A burst waits in another one. The thread of the handlers unpacks it in turns with them, so it neither overflows
+/// their queue nor makes two cores share that queue.
 /// </remarks>
 internal sealed class DatagramInbox
 {
+    /// <summary>The size of the messages in a datagram, in bytes, from which more datagrams are likely to follow.</summary>
+    private const int BurstBytes = 900;
+
     private readonly MessageIntake _intake;
     private readonly DatagramQueue _inline;
     private readonly DatagramQueue _burst;
@@ -21,14 +25,13 @@ internal sealed class DatagramInbox
     {
         _intake = intake;
         _inline = new(host, backgroundWork, counters, (in origin, in header, messages) => Unpack(origin, header, messages, isQueued: true));
-        _burst = new(
-            host, backgroundWork, counters, (in origin, in header, messages) => Unpack(origin, header, messages, isQueued: false), () => intake.HasBacklog);
+        _burst = new(host, backgroundWork, counters, (in origin, in header, messages) => Unpack(origin, header, messages, isQueued: false), intake);
     }
 
     /// <summary>Handles the messages of a datagram that is not a duplicate. Never blocks, and runs no handler on this thread.</summary>
     public void OnDatagram(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages)
     {
-        if ((_burst.IsRunning || _intake.HasBacklog) && !_intake.IsStopping)
+        if ((messages.Length > BurstBytes || _burst.IsRunning || _intake.HasBacklog) && !_intake.IsStopping)
         {
             _burst.Enqueue(origin, header, messages);
         }
@@ -45,6 +48,7 @@ internal sealed class DatagramInbox
     private void Unpack(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, bool isQueued)
     {
         var number = header.FirstMessage;
+        object? orderingKey = null; // boxed once
         (int Start, int End, int Count, int Type) run = default; // the latest consecutive messages for inline handlers
         var reader = new WireReader(messages);
         for (var start = 0; reader.Next(); start = reader.Position) // a datagram's zero padding is not a valid field, so it ends the loop
@@ -80,7 +84,7 @@ internal sealed class DatagramInbox
             }
             else if (!isQueued || !_intake.TryRunInline(origin, envelope))
             {
-                _ = _intake.TryAccept(origin, envelope);
+                _ = _intake.TryAccept(origin, envelope, orderingKey ??= origin.Sender);
             }
         }
 

@@ -10,12 +10,12 @@ namespace Gossip.Messaging;
 /// <param name="backgroundWork">Counts the queue as work while it is not empty.</param>
 /// <param name="counters">Counts the messages that do not fit.</param>
 /// <param name="unpack">Takes the messages of one entry.</param>
-/// <param name="isTurnOver">
-/// For an <paramref name="unpack"/> that never blocks: whether the handlers that it has queued must run before it goes on. Null if it runs handlers itself.
+/// <param name="intake">
+/// For an <paramref name="unpack"/> that never blocks: the intake whose handlers take turns with it. Null if it runs handlers itself.
 /// </param>
 internal sealed class DatagramQueue(
-    INodeContext host, BackgroundWorkTracker backgroundWork, MessagingCounters counters, DatagramQueue.Unpacker unpack, Func<bool>? isTurnOver = null)
-    : IThreadPoolWorkItem
+    INodeContext host, BackgroundWorkTracker backgroundWork, MessagingCounters counters, DatagramQueue.Unpacker unpack, MessageIntake? intake = null)
+    : IThreadPoolWorkItem, IChainedWork
 {
     /// <summary>The size limit of the queue in bytes. It is about the size of the socket's receive buffer. Messages that do not fit are dropped.</summary>
     private const int MaxBytes = 2 << 20;
@@ -23,8 +23,8 @@ internal sealed class DatagramQueue(
     /// <summary>The bytes added to the size of each entry, so that <see cref="MaxBytes"/> also limits the number of tiny entries.</summary>
     private const int Overhead = 128;
 
-    /// <summary>The most entries in a turn, for messages that are rejected and so never fill the handler queue.</summary>
-    private const int MaxTurn = 64;
+    /// <summary>The most entries in a turn. Their messages are still in the processor's cache when the handlers run.</summary>
+    private const int MaxTurn = 16;
 
     private readonly Lock _gate = new();
     private readonly Queue<(MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length)> _queue = new();
@@ -59,21 +59,38 @@ internal sealed class DatagramQueue(
         }
 
         backgroundWork.Begin();
-        host.Defer(this);
+        if (intake is null)
+        {
+            host.Defer(this);
+        }
+        else
+        {
+            intake.RunBehindHandlers(this);
+        }
     }
 
     void IThreadPoolWorkItem.Execute()
     {
-        while (isTurnOver is null ? TryUnpackNext() : TryTakeTurn())
+        while (TryUnpackNext())
         {
-            if (isTurnOver is not null)
-            {
-                host.Defer(this); // behind the handlers
-                return;
-            }
+            // Until the queue is empty.
         }
 
         backgroundWork.End();
+    }
+
+    int IChainedWork.Run()
+    {
+        if (TryTakeTurn())
+        {
+            intake!.RunBehindHandlers(this);
+        }
+        else
+        {
+            backgroundWork.End();
+        }
+
+        return 0;
     }
 
     private static int Count(ReadOnlySpan<byte> messages)
@@ -93,7 +110,7 @@ internal sealed class DatagramQueue(
         using var postponed = new PostponedWork(runsHere: false);
         for (var count = 1; TryUnpackNext(); count++)
         {
-            if (count == MaxTurn || isTurnOver!())
+            if (count == MaxTurn || intake!.HasBacklog)
             {
                 return true;
             }

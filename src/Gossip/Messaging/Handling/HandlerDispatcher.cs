@@ -76,6 +76,9 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             : Refusal.TargetQueueFull;
     }
 
+    /// <summary>Runs work after the handlers that have a slot. While they are quick, their thread does it.</summary>
+    public void RunBehindHandlers(IChainedWork work) => _chain.Add(work);
+
     /// <summary>Counts bytes that wait elsewhere against the limit of bytes, unless they do not fit. A negative number gives them back.</summary>
     public bool TryReserve(int bytes)
     {
@@ -354,7 +357,11 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     {
         if (message.Handler.HasGates)
         {
-            _gatedHandlers.Add(message.Handler);
+            if (message.Handler.IsIdle)
+            {
+                _gatedHandlers.Add(message.Handler);
+            }
+
             if (!message.Handler.TryEnterGates(message))
             {
                 return;

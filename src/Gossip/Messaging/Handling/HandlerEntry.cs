@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
@@ -10,6 +11,8 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
 {
     private readonly HandlerGate? _concurrencyGate = options.MaxConcurrency is { } limit ? new HandlerGate(limit) : null;
     private readonly Dictionary<object, HandlerGate> _gatesByKey = [];
+    private (object? Key, HandlerGate? Gate) _latest; // the messages of a packet share their key
+    private HandlerGate? _spare; // otherwise each burst would grow a new queue
     private int _inlineCalls;
 
     public MessageHandler Run => run;
@@ -79,12 +82,13 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     {
         if (message.Key is { } key)
         {
-            if (!_gatesByKey.TryGetValue(key, out var gate))
+            if (!ReferenceEquals(_latest.Key, key))
             {
-                _gatesByKey[key] = gate = new HandlerGate(limit: 1);
+                _latest = (key, CollectionsMarshal.GetValueRefOrAddDefault(_gatesByKey, key, out _) ??= _spare ?? new HandlerGate(limit: 1));
+                _spare = _spare == _latest.Gate ? null : _spare;
             }
 
-            if (!gate.TryEnter(message))
+            if (!_latest.Gate!.TryEnter(message))
             {
                 return false;
             }
@@ -119,6 +123,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
         else if (gate.IsIdle)
         {
             _gatesByKey.Remove(key);
+            (_latest, _spare) = (default, gate.IsSmall ? gate : null);
         }
     }
 

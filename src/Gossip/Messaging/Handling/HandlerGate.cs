@@ -15,10 +15,15 @@ internal sealed class HandlerGate(int limit)
     /// <summary>The payload size in bytes at which a batch ends, even if it has fewer than <see cref="MaxBatchCount"/> messages.</summary>
     private const int MaxBatchBytes = 64 * 1024;
 
+    private const int MaxKeptCapacity = 256;
+
     private readonly Queue<InboundMessage> _waiting = new();
     private int _inside;
 
     public bool IsIdle => _inside == 0;
+
+    /// <summary>Whether the gate holds so little memory that it is worth keeping while it is idle.</summary>
+    public bool IsSmall => _waiting.Capacity <= MaxKeptCapacity;
 
     /// <summary>Lets a message pass. Returns false when it must wait.</summary>
     public bool TryEnter(in InboundMessage message)

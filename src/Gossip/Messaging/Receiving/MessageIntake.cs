@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Messaging;
@@ -26,6 +27,9 @@ internal sealed class MessageIntake(
 
     /// <summary>Whether the handler queue is so full that a burst would overflow it.</summary>
     public bool HasBacklog => dispatcher.HasBacklog;
+
+    /// <inheritdoc cref="HandlerDispatcher.RunBehindHandlers"/>
+    public void RunBehindHandlers(IChainedWork work) => dispatcher.RunBehindHandlers(work);
 
     /// <summary>Whether new messages are refused, because the node stops.</summary>
     public bool IsStopping => _stopping;
@@ -191,7 +195,7 @@ internal sealed class MessageIntake(
             : !targetDispatcher.HasRoom(handler, size) ? GetOverloadReason(targetDispatcher, handler, size)
             : !envelope.Parts.IsEmpty && !parts.TryReassemble(sender, envelope.Parts, envelope.Payload, out reassembled) ? Refusal.MissingParts
             : null;
-        if (refusal is null
+        if (refusal is null && envelope.Compression != PayloadCompression.None
             && formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled) is var requiredBytes
             && !targetDispatcher.HasRoom(handler, requiredBytes))
         {

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 /// <summary>Keeps what tags, topics or targets resolve to, until the state changes that they were resolved in. Thread-safe; reads take no lock.</summary>
 /// <param name="comparer">Compares the keys, or null.</param>
 internal sealed class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? comparer = null)
-    where TKey : notnull
+    where TKey : class
 {
     /// <summary>The number of keys and recipients at which the cache starts anew. It bounds the memory, also when other nodes choose the keys.</summary>
     private const int MaxWeight = 1 << 15;
@@ -24,7 +24,8 @@ internal sealed class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? com
 
     internal sealed class Generation(object? state, long changes, IEqualityComparer<TKey>? comparer)
     {
-        private readonly ConcurrentDictionary<TKey, TValue> _entries = new(concurrencyLevel: 1, capacity: 7, comparer);
+        private readonly ConcurrentDictionary<TKey, Entry> _entries = new(concurrencyLevel: 1, capacity: 7, comparer);
+        private Entry? _latest; // most calls repeat its key, and need no hash
         private int _weight;
 
         public object? State => state;
@@ -33,12 +34,25 @@ internal sealed class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? com
 
         public int Weight => _weight;
 
-        public bool TryGet(TKey key, [MaybeNullWhen(false)] out TValue value) => _entries.TryGetValue(key, out value);
+        public bool TryGet(TKey key, [MaybeNullWhen(false)] out TValue value)
+        {
+            var entry = _latest;
+            if (!ReferenceEquals(entry?.Key, key))
+            {
+                _latest = _entries.TryGetValue(key, out entry) ? entry : null;
+            }
+
+            value = entry is null ? default : entry.Value;
+            return entry is not null;
+        }
 
         public TValue Add(TKey key, TValue value, int recipients)
         {
             Interlocked.Add(ref _weight, 1 + recipients);
-            return _entries[key] = value;
+            _entries[key] = new Entry(key, value);
+            return value;
         }
+
+        private sealed record Entry(TKey Key, TValue Value);
     }
 }
