@@ -11,11 +11,11 @@ internal sealed class PublicationPath(INodeContext host, MessagingService messag
     private readonly Lock _gate = new();
     private volatile Queue<Lazy<Task<PublishResult>>>? _early = new(); // null as soon as publications need not wait
 
-    protected override ValueTask<PublishResult> Start(in OutboundCall<SendOptions> call, CancellationToken cancellationToken)
+    protected override ValueTask<PublishResult> Start(in OutboundCall<SendOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         MessageLimits.Check(call.Payload, call.Options.Headers, call.Options.Timeout);
         cancellationToken.ThrowIfCancellationRequested();
-        var publishing = _early is null ? publisher.PublishAsync(call, cancellationToken) : PublishEarlyAsync(call, cancellationToken);
+        var publishing = _early is null ? publisher.PublishAsync(call, ref measurement, cancellationToken) : PublishEarlyAsync(call, cancellationToken);
         return host.Hooks.Wants(typeof(TopicPublished)) ? ReportAsync(call, publishing) : publishing;
     }
 
@@ -42,7 +42,8 @@ internal sealed class PublicationPath(INodeContext host, MessagingService messag
         {
             cancellationToken.ThrowIfCancellationRequested();
             var options = call.Options with { Timeout = call.Options.Timeout - host.TimeProvider.Since(started) };
-            return await publisher.PublishAsync(call with { Options = options }, cancellationToken).ConfigureAwait(false);
+            CallMeasurement none = default;
+            return await publisher.PublishAsync(call with { Options = options }, ref none, cancellationToken).ConfigureAwait(false);
         });
         lock (_gate)
         {

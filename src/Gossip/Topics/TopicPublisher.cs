@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -41,12 +40,12 @@ internal sealed class TopicPublisher(
     public int NextTurn(QueueGroupRoute group) => unchecked((int)host.Self.Id.LowBits + tracker.NextRoundRobinIndex(group.Name));
 
     /// <summary>Publishes a checked call. Its messages are queued when this method returns, so calls keep their order.</summary>
-    public ValueTask<PublishResult> PublishAsync(in OutboundCall<SendOptions> call, CancellationToken cancellationToken)
+    public ValueTask<PublishResult> PublishAsync(in OutboundCall<SendOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         var counter = Readers.Enter();
         try
         {
-            return PublishAsync(RouteOf(call.Topic!), call, cancellationToken);
+            return PublishAsync(RouteOf(call.Topic!), call, ref measurement, cancellationToken);
         }
         finally
         {
@@ -54,7 +53,8 @@ internal sealed class TopicPublisher(
         }
     }
 
-    private ValueTask<PublishResult> PublishAsync(TopicRoute route, in OutboundCall<SendOptions> call, CancellationToken cancellationToken)
+    private ValueTask<PublishResult> PublishAsync(
+        TopicRoute route, in OutboundCall<SendOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         var publication = new Publication(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []);
         if (publication.SizeBound > MessageLimits.MaxPayloadSize - Publication.MaxGroupRecipientSize)
@@ -72,14 +72,27 @@ internal sealed class TopicPublisher(
             return new(Unsent(route));
         }
 
-        var sending = route.Others.IsEmpty ? new(SendResult.Empty) : SendAsync(route.Others, publication, call.Options, cancellationToken);
-        return route.IsLocal || !route.Groups.IsEmpty ? PublishFurtherAsync(route, sending, publication, call.Options, cancellationToken)
-            : sending.IsCompletedSuccessfully ? new(route.ResultOf(sending.Result))
-            : AwaitAsync(route, sending);
+        if (route.IsLocal || !route.Groups.IsEmpty)
+        {
+            var sending = route.Others.IsEmpty ? new(SendResult.Empty) : SendAsync(route.Others, publication, call.Options, cancellationToken);
+            return PublishFurtherAsync(route, sending, publication, call.Options, cancellationToken);
+        }
 
-        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-        static async ValueTask<PublishResult> AwaitAsync(TopicRoute route, ValueTask<SendResult> sending) =>
-            route.ResultOf(await sending.ConfigureAwait(false));
+        if (route.Others.IsEmpty)
+        {
+            return new(PublishResult.Empty);
+        }
+
+        var buffer = ArrayPool<byte>.Shared.Rent(publication.SizeBound);
+        try
+        {
+            var payload = MessagePayload.FromBytes(buffer.AsMemory(0, publication.Write(buffer, route.HeadOf(publication))));
+            return sender.SendAsync(route.Others, TopicMessage.Publication, payload, call.Options, route.ToResult, ref measurement, cancellationToken);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 
     /// <summary>Checks the messages for all other nodes before the first one is sent.</summary>

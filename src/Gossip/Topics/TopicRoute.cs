@@ -7,6 +7,7 @@ internal sealed class TopicRoute
 {
     private PublishResult? _handled;
     private PublishResult? _sent;
+    private Publication.Head? _head;
 
     /// <param name="found">The subscribers of the topic, in any order and with duplicates.</param>
     /// <param name="view">The view.</param>
@@ -41,6 +42,11 @@ internal sealed class TopicRoute
 
     /// <summary>The queue groups, ordered by name.</summary>
     public ImmutableArray<QueueGroupRoute> Groups { get; }
+
+    public Publication.Head HeadOf(in Publication publication) => Publication.Head.Of(publication, ref _head);
+
+    /// <summary><see cref="ResultOf"/> as a delegate.</summary>
+    public Func<SendResult, PublishResult> ToResult => field ??= ResultOf;
 
     /// <summary>Gets the result of a publication that went only to <see cref="Others"/>. Successful publications share theirs.</summary>
     public PublishResult ResultOf(SendResult sent) => sent.IsEmpty ? PublishResult.Empty

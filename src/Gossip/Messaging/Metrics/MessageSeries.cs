@@ -64,6 +64,19 @@ internal sealed class MessageSeries(INodeContext host, Histogram<double> duratio
 /// <summary>A running call of a <see cref="MessageSeries"/>. The default value measures nothing.</summary>
 internal readonly record struct CallMeasurement(MessageSeries? Series, long Started, int Size, bool IsSampled)
 {
+    /// <summary>Takes over the duty to end a measurement. A sampled one stays, because its exemplar needs the execution context of the caller.</summary>
+    public static CallMeasurement TakeOver(ref CallMeasurement measurement, long now)
+    {
+        if (measurement.IsSampled)
+        {
+            return default;
+        }
+
+        var taken = measurement with { Started = now };
+        measurement = default;
+        return taken;
+    }
+
     /// <summary>Ends the call. <paramref name="error"/> is the kind of its failure, or null.</summary>
     public void End(string? error)
     {

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
@@ -31,8 +29,15 @@ internal sealed class MessageSender(
     public bool SkipsSender(Target target) => !Resolve(target.IncludingSelf()).IsEmpty;
 
     /// <summary>Sends a message. Bad input throws at once, not through the returned task.</summary>
+    public ValueTask<SendResult> SendAsync(Target target, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    {
+        CallMeasurement none = default;
+        return SendAsync(target, type, payload, options, ref none, cancellationToken);
+    }
+
+    /// <summary>Sends a message, and may take over its measurement.</summary>
     public ValueTask<SendResult> SendAsync(
-        Target target, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+        Target target, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, options.Delivery == Delivery.Reliable ? maxMessage : null);
         cancellationToken.ThrowIfCancellationRequested();
@@ -54,7 +59,8 @@ internal sealed class MessageSender(
         return recipients.IsEmpty ? new(SkipsSender(target) ? SendResult.WithoutSender : SendResult.Empty)
             : target.MayIncludeSender && recipients.Any(static recipient => recipient.IsLocal)
                 ? SendAlsoHereAsync(target, recipients, type, payload, options, cancellationToken)
-                : SendToOthersAsync(target, recipients, type, payload, options, cancellationToken);
+                : target.IsAll ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
+            : SendAsync(recipients, type, payload, options, static result => result, ref measurement, cancellationToken);
     }
 
     private ValueTask<SendResult> SendToOthersAsync(
@@ -68,32 +74,54 @@ internal sealed class MessageSender(
     public ValueTask<SendResult> SendAsync(
         ImmutableArray<Target.Recipient> recipients, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        if (recipients.Length <= 1)
-        {
-            return recipients.IsEmpty ? new(SendResult.Empty) : SendAsync(recipients.ItemRef(0), type, payload, options, cancellationToken);
-        }
+        CallMeasurement none = default;
+        return recipients.IsEmpty ? new(SendResult.Empty)
+            : recipients.Length == 1 ? SendAsync(recipients.ItemRef(0), type, payload, options, cancellationToken)
+            : SendAsync(recipients, type, payload, options, static result => result, ref none, cancellationToken);
+    }
 
+    /// <summary>The same for at least one recipient. It converts the result, and may take over the measurement.</summary>
+    public ValueTask<TResult> SendAsync<TResult>(
+        ImmutableArray<Target.Recipient> recipients,
+        int type,
+        in MessagePayload payload,
+        SendOptions options,
+        Func<SendResult, TResult> convert,
+        ref CallMeasurement measurement,
+        CancellationToken cancellationToken)
+    {
         var content = options.MayCompress ? compression.CompressFor(recipients, payload) : payload;
-        if (options.Delivery == Delivery.BestEffort)
+        if (options.Delivery == Delivery.BestEffort || PartSender.IsLarge(content))
         {
-            return bestEffort.SendAsync(recipients, EncodeForAll(MessageMode.BestEffort, type, content, options, default), options, cancellationToken);
+            var sending = options.Delivery != Delivery.BestEffort ? SendLargeAsync(recipients, type, content, options, cancellationToken)
+                : recipients.Length == 1 ? bestEffort.SendAsync(recipients.ItemRef(0), type, content, options, cancellationToken)
+                : bestEffort.SendAsync(recipients, EncodeForAll(MessageMode.BestEffort, type, content, options, default), options, cancellationToken);
+            return sending.IsCompletedSuccessfully ? new(convert(sending.Result)) : ConvertAsync(sending, convert);
         }
 
-        if (PartSender.IsLarge(content))
-        {
-            return SendLargeAsync(recipients, type, content, options, cancellationToken);
-        }
+        var (call, now) = (new JointSend<TResult>(lanes.Callers, recipients.Length, convert), lanes.Now);
+        Begin(call, recipients, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, now, cancellationToken);
+        return new(call.WaitAsync(CallMeasurement.TakeOver(ref measurement, now), cancellationToken));
 
-        var message = Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default);
-        var sends = new ValueTask<SendResult>[recipients.Length];
-        for (var i = 0; i < sends.Length; i++)
-        {
-#pragma warning disable CA2012 // CombineAsync awaits each once
-            sends[i] = SendReliablyAsync(recipients.ItemRef(i), message, options, options.Timeout, cancellationToken);
-#pragma warning restore CA2012
-        }
+        static async ValueTask<TResult> ConvertAsync(ValueTask<SendResult> sending, Func<SendResult, TResult> convert) =>
+            convert(await sending.ConfigureAwait(false));
+    }
 
-        return CombineAsync(sends);
+    private void Begin(JointSend call, ImmutableArray<Target.Recipient> to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
+    {
+        SendPart? part = null;
+        foreach (ref readonly var recipient in to.AsSpan())
+        {
+            part = call.PartAfter(part);
+            if (recipient.IsPresent && lanes.Find(recipient) is { } peer)
+            {
+                peer.Send(part, message, options, now);
+            }
+            else
+            {
+                _ = call.FollowAsync(part, SendReliablyAsync(recipient, message, options, options.Timeout, token));
+            }
+        }
     }
 
     private ValueTask<SendResult> SendAsync(
@@ -243,18 +271,6 @@ internal sealed class MessageSender(
         return lanes.Find(recipient) is { } peer
             ? peer.SendAsync(message, timeout, options.WhenFull, options.FailsFast, cancellationToken)
             : fallback.SendAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
-    }
-
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private static async ValueTask<SendResult> CombineAsync(ValueTask<SendResult>[] sends)
-    {
-        var results = new TargetResult[sends.Length];
-        for (var i = results.Length - 1; i >= 0; i--) // the last message is usually answered last, so the caller is woken only once
-        {
-            results[i] = (await sends[i].ConfigureAwait(false)).Targets[0];
-        }
-
-        return new SendResult(ImmutableCollectionsMarshal.AsImmutableArray(results));
     }
 
     private async ValueTask<SendResult> SendAlsoHereAsync(

@@ -20,13 +20,13 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
-        if (_instruments.Find(operation, call.Type, call.Topic) is not { } series)
+        var measurement = _instruments.Find(operation, call.Type, call.Topic)?.Begin(call.Payload.Size, roughStart: 0) ?? default;
+        var running = _middleware.IsEmpty ? SendAsync(call, ref measurement, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
+        if (measurement.Series is null)
         {
-            return RunUnmeasuredAsync(call, cancellationToken);
+            return running;
         }
 
-        var measurement = series.Begin(call.Payload.Size, roughStart: 0);
-        var running = RunUnmeasuredAsync(call, cancellationToken);
         if (running.IsCompletedSuccessfully && !measurement.IsSampled)
         {
             var result = running.Result;
@@ -41,8 +41,8 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         return MeasureAsync(running, measurement.IsSampled ? measurement : measurement with { Started = _time.GetTicks() });
     }
 
-    /// <summary>Sends the call. It may throw.</summary>
-    protected abstract ValueTask<TResult> Start(in OutboundCall<TOptions> call, CancellationToken cancellationToken);
+    /// <summary>Sends the call. It may throw, and it may take over the measurement (<see cref="CallMeasurement.TakeOver"/>).</summary>
+    protected abstract ValueTask<TResult> Start(in OutboundCall<TOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken);
 
     /// <summary>Describes a call to middleware.</summary>
     protected abstract OutboundMessage Describe(in OutboundCall<TOptions> call);
@@ -74,9 +74,6 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         return result;
     }
 
-    private ValueTask<TResult> RunUnmeasuredAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken) =>
-        _middleware.IsEmpty ? SendAsync(call, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
-
     private async ValueTask<TResult> RunMiddlewareAsync(OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
         return Unwrap(await _middleware.RunAsync(Describe(call), SendChangedAsync, cancellationToken).ConfigureAwait(false));
@@ -86,17 +83,18 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
             var topic = call.Topic is null ? null : message.Topic ?? call.Topic;
             var type = topic is null ? MessageTypeNumber.CheckedOrNamed(message.Type) : MessageTypeNumber.Checked(message.Type);
             var changed = new OutboundCall<TOptions>(message.Target, topic, type, message.Payload, Apply(call.Options, message));
-            return Wrap(await SendAsync(changed, token).ConfigureAwait(false));
+            CallMeasurement none = default;
+            return Wrap(await SendAsync(changed, ref none, token).ConfigureAwait(false));
         }
     }
 
-    private ValueTask<TResult> SendAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
+    private ValueTask<TResult> SendAsync(in OutboundCall<TOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         try
         {
             return _hosted.CaptureContext(call.Type) is { } context
-                ? StartTracedAsync(AddContext(call, context), cancellationToken)
-                : StartTracedAsync(call, cancellationToken);
+                ? StartTracedAsync(AddContext(call, context), ref measurement, cancellationToken)
+                : StartTracedAsync(call, ref measurement, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -114,8 +112,8 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         return call with { Options = Apply(call.Options, message with { Headers = _hosted.AddContext(message.Headers, context) }) };
     }
 
-    private ValueTask<TResult> StartTracedAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken) =>
-        GossipTracing.HasListeners ? TraceAsync(call, cancellationToken) : Start(call, cancellationToken);
+    private ValueTask<TResult> StartTracedAsync(in OutboundCall<TOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
+        GossipTracing.HasListeners ? TraceAsync(call, cancellationToken) : Start(call, ref measurement, cancellationToken);
 
     private async ValueTask<TResult> TraceAsync(OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
@@ -126,7 +124,8 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         {
             var message = Describe(call);
             var options = Apply(call.Options, message with { Headers = GossipTracing.Inject(activity, message.Headers) });
-            var result = await Start(call with { Options = options }, cancellationToken).ConfigureAwait(false);
+            CallMeasurement none = default;
+            var result = await Start(call with { Options = options }, ref none, cancellationToken).ConfigureAwait(false);
             if (FindFailure(result) is var (outcome, error))
             {
                 GossipTracing.SetOutcome(activity, outcome, error);

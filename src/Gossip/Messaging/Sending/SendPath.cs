@@ -5,8 +5,8 @@ internal sealed class SendPath(MessagingService messaging) : OneWayPath<SendResu
 {
     private readonly MessageSender _sender = messaging.Sender;
 
-    protected override ValueTask<SendResult> Start(in OutboundCall<SendOptions> call, CancellationToken cancellationToken) =>
-        _sender.SendAsync(call.Target, call.Type, call.Payload, call.Options, cancellationToken);
+    protected override ValueTask<SendResult> Start(in OutboundCall<SendOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
+        _sender.SendAsync(call.Target, call.Type, call.Payload, call.Options, ref measurement, cancellationToken);
 
     protected override OutboundResult Wrap(SendResult result) => new(result);
 
@@ -14,7 +14,5 @@ internal sealed class SendPath(MessagingService messaging) : OneWayPath<SendResu
         "An outbound middleware returned no SendResult for a message. Return the result of next, or an OutboundResult with a SendResult.");
 
     protected override (SendOutcome Outcome, string? Error)? FindFailure(SendResult result) =>
-        !result.Succeeded && result.Targets.FirstOrDefault(static target => !target.Succeeded) is { Succeeded: false } failure
-            ? (failure.Outcome, failure.Error)
-            : null;
+        result.FirstFailure is { } failure ? (failure.Outcome, failure.Error) : null;
 }

@@ -73,6 +73,8 @@ public sealed class SendResult
         : IsEmpty ? "no target"
         : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
 
+    internal TargetResult? FirstFailure => Succeeded || IsEmpty ? null : Targets.First(static target => !target.Succeeded);
+
     internal static SendResult Empty { get; } = new([]);
 
     internal static SendResult WithoutSender { get; } = new([]) { SkippedSender = true };

@@ -27,6 +27,8 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
     private readonly LaneReader _reader;
     private readonly LaneSendPool _sends;
     private readonly ITimer _timer;
+    private readonly SendResult _handled;
+    private long _now = long.MinValue;
     private long _timerDueAt = long.MaxValue;
     private (long ValidUntil, long Offset) _wallClock = (long.MinValue, 0);
     private bool _isStarved; // this peer is queued in the LaneTable, because a call is waiting for a MaxPending slot
@@ -42,6 +44,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         _paths = new PathFinder(table, instance, _lane, _route, _gate);
         _reader = new LaneReader(instance, _lane.Calls, _gate);
         _sends = new LaneSendPool(this);
+        _handled = new Answer(SendOutcome.Handled).ToResult(instance);
         _timer = table.CreateTimer(static peer => ((LanePeer)peer!).OnTimer(), this);
     }
 
@@ -64,24 +67,34 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
     /// <inheritdoc cref="LaneEngine.HasRoomToPost"/>
     public bool HasRoomToPost => Read(static lane => lane.HasRoomToPost);
 
+    /// <summary>The latest result of a <see cref="JointSend"/> whose first target is this node. The next one mostly equals it.</summary>
+    public SendResult? LastJointResult { get; set; }
+
+    public SendResult ToResult(in Answer answer) => answer.Outcome == SendOutcome.Handled ? _handled : answer.ToResult(Instance);
+
     public ValueTask<SendResult> SendAsync(
         in LaneMessage message, TimeSpan timeout, QueueFullMode whenFull, bool failsFast, CancellationToken cancellationToken)
     {
         LaneSend send;
-        bool isBatchFull;
         using (BeginTurn())
         {
             send = _sends.Rent(isReusable: !cancellationToken.CanBeCanceled).Initialize(timeout, failsFast);
             _lane.Begin(send, message, whenFull, ReadTime());
-            isBatchFull = _lane.UnsentCalls >= CallsPerBatch;
         }
 
-        if (isBatchFull && TryTakeDeferred())
-        {
-            Transmit(LaneUrgency.Inline);
-        }
-
+        SendFullBatch();
         return send.WaitAsync(cancellationToken);
+    }
+
+    public void Send(SendPart part, in LaneMessage message, SendOptions options, long now)
+    {
+        (part.Peer, part.Timeout, part.FailsFast) = (this, options.Timeout, options.FailsFast);
+        using (BeginTurn())
+        {
+            _lane.Begin(part, message, options.WhenFull, TimeAt(now));
+        }
+
+        SendFullBatch();
     }
 
     public ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(in LaneMessage message, LaneRequest request, CancellationToken cancellationToken)
@@ -276,6 +289,14 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         }
     }
 
+    private void SendFullBatch()
+    {
+        if (_lane.UnsentCalls >= CallsPerBatch && TryTakeDeferred()) // without the lock, the count is a hint
+        {
+            Transmit(LaneUrgency.Inline);
+        }
+    }
+
     private void Transmit(LaneUrgency urgency)
     {
         var hasMore = urgency == LaneUrgency.Deferred || TransmitOnce();
@@ -403,9 +424,11 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
 
     // The members below are called with the lock held.
 
-    private LaneTime ReadTime()
+    private LaneTime ReadTime() => TimeAt(_table.Now);
+
+    private LaneTime TimeAt(long reading)
     {
-        var now = _table.Now;
+        var now = _now = Math.Max(_now, reading); // the timer may have run since a reading from outside the lock
         if (now >= _wallClock.ValidUntil)
         {
             _wallClock = (now + WallClockInterval.Ticks, _table.Host.TimeProvider.GetUtcNow().UtcTicks - now);

@@ -43,7 +43,7 @@ internal sealed class LaneSend(LaneSendPool pool, bool isReusable) : PendingCall
     /// <remarks>If the task is not awaited yet, it completes at once and needs no thread.</remarks>
     public override void End(in Answer answer)
     {
-        _outcome = answer.Outcome == SendOutcome.Handled ? pool.HandledResult : answer.ToResult(pool.Peer.Instance);
+        _outcome = pool.Peer.ToResult(answer);
         if (Volatile.Read(ref _isAwaited))
         {
             pool.Peer.Callers.Add(this);
@@ -106,9 +106,6 @@ internal sealed class LaneSendPool(LanePeer peer)
     private LaneSend? _first;
 
     public LanePeer Peer { get; } = peer;
-
-    /// <summary>The cached result for a message that was sent only to this peer and was handled.</summary>
-    public SendResult HandledResult { get; } = new Answer(SendOutcome.Handled).ToResult(peer.Instance);
 
     public LaneSend Rent(bool isReusable)
     {

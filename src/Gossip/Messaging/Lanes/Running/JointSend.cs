@@ -1,0 +1,171 @@
+using System.Runtime.CompilerServices;
+using Gossip.Primitives;
+
+namespace Gossip.Messaging;
+
+/// <summary>The call of a <see cref="JointSend"/> to one node.</summary>
+internal class SendPart : PendingCall
+{
+    public override MessageMode Mode => MessageMode.Reliable;
+
+    public JointSend Whole { get; init; } = null!;
+
+    /// <summary>Null if the message does not travel on a lane.</summary>
+    public LanePeer? Peer { get; set; }
+
+    public SendPart? Next { get; set; }
+
+    /// <summary>The outcome, once the part has ended.</summary>
+    public SendResult? Result { get; set; }
+
+    public override void End(in Answer answer)
+    {
+        Result = Peer!.ToResult(answer);
+        Whole.OnPartEnded(CancelledBy.IsCancellationRequested ? new OperationCanceledException(CancelledBy) : null);
+    }
+}
+
+/// <summary>
+/// A reliable message to any number of nodes, as one pending call: its caller resumes once, after the last outcome. It is also its own first part, so a
+/// message to one node needs no second object.
+/// </summary>
+internal abstract class JointSend : SendPart, IChainedWork
+{
+    private readonly WorkChain _callers;
+    private CancellationTokenRegistration _cancellation;
+    private Exception? _error;
+    private int _open;
+
+    protected JointSend(WorkChain callers, int parts) => (Whole, _callers, _open) = (this, callers, parts + 1); // one more, until EndSending
+
+    /// <summary>Gets the part for the next node.</summary>
+    public SendPart PartAfter(SendPart? previous) => previous is null ? this : previous.Next = new SendPart { Whole = this };
+
+    /// <summary>Ends a part with the outcome of a message that does not travel on a lane.</summary>
+    public async Task FollowAsync(SendPart part, ValueTask<SendResult> sending)
+    {
+        Exception? error = null;
+        try
+        {
+            part.Result = await sending.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            error = e;
+        }
+
+        OnPartEnded(error);
+    }
+
+    public void OnPartEnded(Exception? error)
+    {
+        if (error is not null)
+        {
+            _error = error;
+        }
+
+        if (Interlocked.Decrement(ref _open) == 0)
+        {
+            _callers.Add(this);
+        }
+    }
+
+    public int Run()
+    {
+        _cancellation.Unregister();
+        Complete(_error is not null ? null : Next is null ? Result : Combine(), _error);
+        return 1;
+    }
+
+    /// <summary>Completes the caller's task with a result or an error. Never throws.</summary>
+    protected abstract void Complete(SendResult? result, Exception? error);
+
+    /// <summary>Called when all parts have begun. If they have all ended too, the call completes at once and needs no thread.</summary>
+    protected void EndSending(CancellationToken cancellationToken)
+    {
+        _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((JointSend)state!).Cancel(token), this);
+        if (Interlocked.Decrement(ref _open) == 0)
+        {
+            Run();
+        }
+    }
+
+    private void Cancel(CancellationToken token)
+    {
+        for (SendPart? part = this; part is not null; part = part.Next)
+        {
+            part.Peer?.Cancel(part, token);
+        }
+    }
+
+    private SendResult Combine()
+    {
+        if (Peer?.LastJointResult is { } last && HasOutcomesOf(last))
+        {
+            return last;
+        }
+
+        List<TargetResult> targets = [];
+        for (SendPart? part = this; part is not null; part = part.Next)
+        {
+            targets.Add(part.Result!.Targets[0]);
+        }
+
+        var result = new SendResult([.. targets]);
+        Peer?.LastJointResult = result;
+        return result;
+    }
+
+    private bool HasOutcomesOf(SendResult other)
+    {
+        SendPart? part = this;
+        foreach (ref readonly var target in other.Targets.AsSpan())
+        {
+            if (part is null || part.Result!.Targets[0] != target)
+            {
+                return false;
+            }
+
+            part = part.Next;
+        }
+
+        return part is null;
+    }
+}
+
+/// <summary>A <see cref="JointSend"/> that itself converts the result and ends the measurement, because each further await would cost a state machine.</summary>
+internal sealed class JointSend<TResult>(WorkChain callers, int parts, Func<SendResult, TResult> convert) : JointSend(callers, parts)
+{
+    private AsyncTaskMethodBuilder<TResult> _completion; // unlike a TaskCompletionSource, it is no further object
+    private CallMeasurement _measurement;
+
+    /// <summary>Gets the task that the caller awaits. Call it once, when all parts have begun.</summary>
+    public Task<TResult> WaitAsync(in CallMeasurement measurement, CancellationToken cancellationToken)
+    {
+        _measurement = measurement;
+        var task = _completion.Task;
+        EndSending(cancellationToken);
+        return task;
+    }
+
+    protected override void Complete(SendResult? result, Exception? error)
+    {
+        try
+        {
+            _measurement.End(error?.GetType().FullName ?? result!.FirstFailure?.Outcome.ToString());
+        }
+        catch (Exception e)
+        {
+            error = e; // thrown by a listener for metrics
+        }
+
+        if (error is null)
+        {
+            _completion.SetResult(convert(result!));
+        }
+        else
+        {
+            _completion.SetException(error);
+        }
+    }
+}
