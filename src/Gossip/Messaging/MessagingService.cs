@@ -257,6 +257,7 @@ internal sealed class MessagingService : INodeService
             await _lanes.WhenReadersFinished().WaitAsync(deadline).ConfigureAwait(false); // first, because packets that are still being read can start handlers
             await Task.WhenAll(_dispatcher.WhenIdle(), _lanes.WhenIdle(), _legacySender.WhenIdle()).WaitAsync(deadline).ConfigureAwait(false);
             await _backgroundWork.WhenIdle().WaitAsync(deadline).ConfigureAwait(false);
+            await _dispatcher.WhenIdle().WaitAsync(deadline).ConfigureAwait(false); // for the datagrams that were unpacked meanwhile
         }
         catch (OperationCanceledException)
         {

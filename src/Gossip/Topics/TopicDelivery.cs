@@ -10,6 +10,9 @@ namespace Gossip.Topics;
 /// </summary>
 internal sealed class TopicDelivery
 {
+    /// <summary>The least number of publications between two new heads. If topics alternate, a head costs more than it saves.</summary>
+    private const int ReadsPerHead = 16;
+
     private static readonly Answer InboxFull = Answer.Refused(TopicInbox.FullReason);
 
     private readonly INodeContext _host;
@@ -20,6 +23,7 @@ internal sealed class TopicDelivery
     private Publication.Head? _lastHead;
     private long _lastOwnId;
     private uint _turn;
+    private uint _reads;
 
     public TopicDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local, Func<NodeInstance, bool> isProxy)
     {
@@ -96,7 +100,11 @@ internal sealed class TopicDelivery
             return Answer.Refused("malformed publication");
         }
 
-        _ = Publication.Head.Of(publication, ref _lastHead);
+        if (_reads++ % ReadsPerHead == 0)
+        {
+            _ = Publication.Head.Of(publication, ref _lastHead);
+        }
+
         return !_messages.Types.IsKnownCodec((int)publication.Payload.Kind) ? Answer.Refused(Refusal.UnknownCodec((int)publication.Payload.Kind)) : null;
     }
 

@@ -13,6 +13,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     private EncodedStatement _encoded;
     private MemberDigest _digest;
     private DatagramPath _path = new();
+    private Sightings? _sightings; // most members of a large cluster have none
 
     /// <summary>The member's index in the <see cref="MemberTable"/>. Other structures, such as queued rumours, refer to members by slot.</summary>
     public int Slot { get; } = slot;
@@ -40,7 +41,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     public ref DatagramPath Path => ref _path;
 
     /// <summary>The connection of the member's latest frame, and its time in engine ticks.</summary>
-    public (long ConnectionId, long At)? LastFrame { get; set; }
+    public (long ConnectionId, long At)? LastFrame { get => _sightings?.LastFrame; set => (_sightings ??= new()).LastFrame = value; }
 
     /// <summary>The tags and metadata of the member.</summary>
     public FactSet Facts { get; private set; } = new(factLimits);
@@ -57,7 +58,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>The evidence that explains the member's state, or null if none has been recorded.</summary>
     public EvidenceLog? Evidence { get; set; }
 
-    public SignsOfLife Signs { get; set; }
+    public SignsOfLife Signs { get => _sightings?.Signs ?? default; set => (_sightings ??= new()).Signs = value; }
 
     /// <summary>Whether the <see cref="ProbeSchedule"/> holds the member.</summary>
     public bool Scheduled { get; set; }
@@ -110,9 +111,8 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         Facts = new FactSet(factLimits);
         Suspicion = null;
         Evidence = null;
-        LastFrame = null;
         Accuser = default;
-        Signs = default;
+        _sightings = null;
         FactsRequestDeadline = 0;
         MarkChanged();
     }
@@ -172,5 +172,12 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     {
         field = value;
         MarkChanged();
+    }
+
+    private sealed class Sightings
+    {
+        public (long ConnectionId, long At)? LastFrame { get; set; }
+
+        public SignsOfLife Signs { get; set; }
     }
 }

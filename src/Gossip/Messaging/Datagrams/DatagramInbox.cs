@@ -14,7 +14,7 @@ namespace Gossip.Messaging;
 /// </remarks>
 internal sealed class DatagramInbox
 {
-    /// <summary>The size of the messages in a datagram, in bytes, from which more datagrams are likely to follow.</summary>
+    /// <summary>The size of several messages in a datagram, in bytes, from which more datagrams are likely to follow.</summary>
     private const int BurstBytes = 900;
 
     private readonly MessageIntake _intake;
@@ -31,9 +31,11 @@ internal sealed class DatagramInbox
     /// <summary>Handles the messages of a datagram that is not a duplicate. Never blocks, and runs no handler on this thread.</summary>
     public void OnDatagram(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages)
     {
-        if ((messages.Length > BurstBytes || _burst.IsRunning || _intake.HasBacklog) && !_intake.IsStopping)
+        var first = new WireReader(messages);
+        var isPacked = messages.Length > BurstBytes && first.Next() && first.Position <= messages.Length / 2;
+        if ((isPacked || _burst.IsRunning || _intake.HasBacklog) && !_intake.IsStopping)
         {
-            _burst.Enqueue(origin, header, messages);
+            _burst.Enqueue(origin with { IsAdmitted = true }, header, messages, isPacked);
         }
         else
         {
@@ -66,7 +68,7 @@ internal sealed class DatagramInbox
 
             var isValid = Envelope.TryReadShort(reader.Bytes, MessageMode.BestEffort, number++, header.Created, out var envelope)
                 && envelope.Mode == MessageMode.BestEffort;
-            if (isValid && !isQueued && !_intake.IsStopping && _intake.FindInline(envelope) is not null)
+            if (isValid && !isQueued && (origin.IsAdmitted || !_intake.IsStopping) && _intake.FindInline(envelope) is not null)
             {
                 run = (run.Count == 0 ? start : run.Start, reader.Position, run.Count + 1, envelope.Type);
                 continue;

@@ -30,16 +30,18 @@ internal sealed class DatagramQueue(
     private readonly Queue<(MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length)> _queue = new();
     private int _bytes;
     private volatile bool _isRunning;
+    private bool _isPacked; // the latest datagram was full of messages
 
     public delegate void Unpacker(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages);
 
     /// <summary>Whether an entry is waiting or being unpacked.</summary>
     public bool IsRunning => _isRunning;
 
-    public void Enqueue(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages)
+    public void Enqueue(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, bool isPacked = false)
     {
         lock (_gate)
         {
+            _isPacked = isPacked;
             if (_bytes + messages.Length + Overhead > MaxBytes)
             {
                 counters.CountDropped(Count(messages));
@@ -59,21 +61,18 @@ internal sealed class DatagramQueue(
         }
 
         backgroundWork.Begin();
-        if (intake is null)
-        {
-            host.Defer(this);
-        }
-        else
-        {
-            intake.RunBehindHandlers(this);
-        }
+        RequestThread();
     }
 
-    void IThreadPoolWorkItem.Execute()
+    public void Execute()
     {
-        while (TryUnpackNext())
+        while (intake is null ? TryUnpackNext() : TryTakeTurn())
         {
-            // Until the queue is empty.
+            if (intake is not null)
+            {
+                RequestThread();
+                return;
+            }
         }
 
         backgroundWork.End();
@@ -81,16 +80,21 @@ internal sealed class DatagramQueue(
 
     int IChainedWork.Run()
     {
-        if (TryTakeTurn())
+        HandlerSlot.FlushAnswers(); // a burst may never let this thread run out of work
+        Execute();
+        return 0;
+    }
+
+    private void RequestThread()
+    {
+        if (_isPacked && intake is { HasBacklog: false })
         {
-            intake!.RunBehindHandlers(this);
+            intake.RunBehindHandlers(this);
         }
         else
         {
-            backgroundWork.End();
+            host.Defer(this); // also behind the continuations of handlers that await
         }
-
-        return 0;
     }
 
     private static int Count(ReadOnlySpan<byte> messages)

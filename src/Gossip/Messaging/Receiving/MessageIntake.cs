@@ -99,7 +99,7 @@ internal sealed class MessageIntake(
     {
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         var handler = handlers.Find(envelope.Type, verb);
-        if (GetRejection(envelope, handler) is { } answer)
+        if (GetRejection(origin, envelope, handler) is { } answer)
         {
             Reject(origin, envelope, answer);
             return false;
@@ -151,7 +151,8 @@ internal sealed class MessageIntake(
         return true;
     }
 
-    private Answer? GetRejection(in Envelope envelope, HandlerEntry? handler) => _stopping ? Answer.Refused(Refusal.Stopping)
+    private Answer? GetRejection(in MessageOrigin origin, in Envelope envelope, HandlerEntry? handler) =>
+        _stopping && !origin.IsAdmitted ? Answer.Refused(Refusal.Stopping)
         : formats.FindRefusal(envelope.Codec, envelope.Compression) is { } reason ? Answer.Refused(reason)
         : handler is null ? Answer.NoHandler(envelope.Type)
         : null;
@@ -226,5 +227,6 @@ internal sealed class MessageIntake(
 /// <param name="Connection">The connection on which the packet arrived. Null for a datagram and for gossip.</param>
 /// <param name="Answers">The return path for answers. Null until a receiver of reliable messages or requests sets it.</param>
 /// <param name="IsSenderGone">Whether the cluster view shows that the sender has left, died or restarted.</param>
+/// <param name="IsAdmitted">Whether the packet has waited in a queue since before any stop, so that a stop does not refuse its messages.</param>
 internal readonly record struct MessageOrigin(
-    NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false);
+    NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false, bool IsAdmitted = false);

@@ -5,7 +5,8 @@ internal class RequestPath(MessagingService messaging) : OutboundPath<RequestOpt
 {
     private readonly MessageSender _sender = messaging.Sender;
 
-    protected override ValueTask<MessagePayload> Start(in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
+    protected override ValueTask<MessagePayload> Start(
+        in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
         call.Target is Target.SenderItself ? new(_sender.RequestHereAsync(call.Type, call.Payload, call.Options, cancellationToken))
             : call.Target.IsSingleNode ? new(_sender.RequestReplyAsync(call.Target.SingleNodeId, call.Type, call.Payload, call.Options, cancellationToken))
             : throw new InvalidOperationException(

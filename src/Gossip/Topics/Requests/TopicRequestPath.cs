@@ -18,7 +18,8 @@ internal sealed class TopicRequestPath(
     private readonly SizeLimit _maxMessage = limits.MessageSizeLimit;
     private readonly TopicTurns _turns = new();
 
-    protected override ValueTask<MessagePayload> Start(in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
+    protected override ValueTask<MessagePayload> Start(
+        in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         var announced = TopicRequests.Checked(call.Topic!, isPattern: false);
         MessageLimits.Check(call.Payload, call.Options.Headers, call.Options.Timeout, _maxMessage);

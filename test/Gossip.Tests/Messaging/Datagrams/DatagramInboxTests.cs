@@ -74,6 +74,32 @@ public sealed class DatagramInboxTests
     }
 
     [Fact]
+    public async Task Burst_that_arrived_before_a_stop_is_handled()
+    {
+        const int Messages = 900;
+        var cluster = new TestCluster { HoldsTime = true };
+        var (a, b, handled, release) = (cluster.Add([]), cluster.Add([]), 0, new TaskCompletionSource());
+        using var handler = b.Messages.Handle(Queued, async (_, _) =>
+        {
+            await release.Task;
+            Interlocked.Increment(ref handled);
+        });
+        b.Gathers = true;
+        for (var i = 0; i < Messages; i++)
+        {
+            await a.Messages.SendAsync(Target.Node(b.Id), Queued, MessagePayload.Empty, BestEffort, Token);
+            Assert.True(cluster.Network.Step());
+        }
+
+        var draining = b.Messages.Service.DrainAsync(Token);
+        release.SetResult();
+        Assert.True(b.DoDeferred());
+        await cluster.Run(draining);
+
+        Assert.Equal(Messages, handled);
+    }
+
+    [Fact]
     public async Task Full_queue_drops_messages_and_counts_each()
     {
         const int Messages = 3000;

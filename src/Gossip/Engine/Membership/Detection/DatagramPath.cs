@@ -21,10 +21,10 @@ internal struct DatagramPath()
     public long CheckStarted;
 
     /// <summary>The number of steps of the running check, or zero if no check is running.</summary>
-    public int Steps;
+    public short Steps;
 
     /// <summary>The number of steps in which the member answered only on a connection.</summary>
-    public int Misses;
+    public short Misses;
 
     /// <summary>Whether the member has answered on a connection since the latest step.</summary>
     public bool HasAnsweredOnStream;

@@ -133,7 +133,7 @@ internal abstract class JointSend : SendPart, IChainedWork
     }
 }
 
-/// <summary>A <see cref="JointSend"/> that itself converts the result and ends the measurement, because each further await would cost a state machine.</summary>
+/// <summary>A <see cref="JointSend"/> that converts the result and ends the measurement, because each further await would cost a state machine.</summary>
 internal sealed class JointSend<TResult>(WorkChain callers, int parts, Func<SendResult, TResult> convert) : JointSend(callers, parts)
 {
     private AsyncTaskMethodBuilder<TResult> _completion; // unlike a TaskCompletionSource, it is no further object
