@@ -20,6 +20,7 @@ internal sealed class DatagramInbox
     private readonly MessageIntake _intake;
     private readonly DatagramQueue _inline;
     private readonly DatagramQueue _burst;
+    private object? _lastSender;
 
     public DatagramInbox(INodeContext host, MessageIntake intake, BackgroundWorkTracker backgroundWork, MessagingCounters counters)
     {
@@ -43,6 +44,8 @@ internal sealed class DatagramInbox
         }
     }
 
+    private object Box(NodeInstance sender) => _lastSender is { } last && (NodeInstance)last == sender ? last : _lastSender = sender;
+
     /// <summary>
     /// Passes messages to their handlers. Messages for inline handlers are queued instead, and consecutive messages share one entry.
     /// <paramref name="isQueued"/> is true for messages that come from that queue.
@@ -50,7 +53,7 @@ internal sealed class DatagramInbox
     private void Unpack(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, bool isQueued)
     {
         var number = header.FirstMessage;
-        object? orderingKey = null; // boxed once
+        object? orderingKey = null;
         (int Start, int End, int Count, int Type) run = default; // the latest consecutive messages for inline handlers
         var reader = new WireReader(messages);
         for (var start = 0; reader.Next(); start = reader.Position) // a datagram's zero padding is not a valid field, so it ends the loop
@@ -86,7 +89,7 @@ internal sealed class DatagramInbox
             }
             else if (!isQueued || !_intake.TryRunInline(origin, envelope))
             {
-                _ = _intake.TryAccept(origin, envelope, orderingKey ??= origin.Sender);
+                _ = _intake.TryAccept(origin, envelope, orderingKey ??= Box(origin.Sender));
             }
         }
 
