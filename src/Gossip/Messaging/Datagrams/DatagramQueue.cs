@@ -26,8 +26,13 @@ internal sealed class DatagramQueue(
     /// <summary>The most entries in a turn. Their messages are still in the processor's cache when the handlers run.</summary>
     private const int MaxTurn = 16;
 
+    /// <summary>Entries share pooled blocks of this size. With an array each, a burst would need more arrays than the pool keeps.</summary>
+    private const int BlockBytes = 64 * 1024;
+
     private readonly Lock _gate = new();
-    private readonly Queue<(MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length)> _queue = new();
+    private readonly Queue<(MessageOrigin Origin, DatagramHeader Header, ArraySegment<byte> Messages)> _queue = new();
+    private ArraySegment<byte> _free; // the rest of the newest block
+    private byte[]? _read; // the block of the entry that was taken last
     private int _bytes;
     private volatile bool _isRunning;
     private bool _isPacked; // the latest datagram was full of messages
@@ -48,9 +53,14 @@ internal sealed class DatagramQueue(
                 return;
             }
 
-            var copy = ArrayPool<byte>.Shared.Rent(messages.Length);
-            messages.CopyTo(copy);
-            _queue.Enqueue((origin, header, copy, messages.Length));
+            if (_free.Count <= messages.Length)
+            {
+                _free = ArrayPool<byte>.Shared.Rent(Math.Max(BlockBytes, messages.Length));
+            }
+
+            messages.CopyTo(_free);
+            _queue.Enqueue((origin, header, _free[..messages.Length]));
+            _free = _free[messages.Length..];
             _bytes += messages.Length + Overhead;
             if (_isRunning)
             {
@@ -125,20 +135,26 @@ internal sealed class DatagramQueue(
 
     private bool TryUnpackNext()
     {
-        (MessageOrigin Origin, DatagramHeader Header, byte[] Messages, int Length) next;
+        (MessageOrigin Origin, DatagramHeader Header, ArraySegment<byte> Messages) next;
         lock (_gate)
         {
-            if (!_queue.TryDequeue(out next))
+            var hasNext = _queue.TryDequeue(out next);
+            if (_read is not null && _read != next.Messages.Array)
             {
-                _isRunning = false;
+                ArrayPool<byte>.Shared.Return(_read);
+            }
+
+            _read = next.Messages.Array;
+            if (!hasNext)
+            {
+                (_isRunning, _free) = (false, default);
                 return false;
             }
 
-            _bytes -= next.Length + Overhead;
+            _bytes -= next.Messages.Count + Overhead;
         }
 
-        unpack(next.Origin, next.Header, next.Messages.AsSpan(0, next.Length));
-        ArrayPool<byte>.Shared.Return(next.Messages);
+        unpack(next.Origin, next.Header, next.Messages);
         return true;
     }
 }
