@@ -20,6 +20,7 @@ public sealed class DatagramBurstTests
     {
         var cluster = new TestCluster { HoldsTime = true };
         var (a, b, handled) = (cluster.Add([]), cluster.Add([]), 0);
+        a.Gathers = true; // so that messages share datagrams
         var (blocks, release) = (new TaskCompletionSource(), new TaskCompletionSource());
         using var blocking = b.Messages.Handle(Blocking, (_, _) => Block(blocks, release.Task));
         using var quick = isInline ? b.Messages.HandleInline(Quick, (_, _) => Interlocked.Increment(ref handled)) : b.Messages.Handle(Quick, (_, _) =>
@@ -39,7 +40,7 @@ public sealed class DatagramBurstTests
 
             await SendAsync(Quick, Burst); // begins when the thread is already blocked
             await cluster.RunUntil(() => Volatile.Read(ref handled) == 3 * Burst).InTime();
-            Assert.Equal((3 * Burst) + 1, cluster.Network.Datagrams);
+            Assert.InRange(cluster.Network.Datagrams, 1, 3 * Burst / 8); // full datagrams, or the burst took another path
         }
         finally
         {
@@ -50,7 +51,7 @@ public sealed class DatagramBurstTests
         {
             for (var i = 0; i < count; i++)
             {
-                await a.Messages.SendAsync(Target.Node(b.Id), type, MessagePayload.FromBytes(new byte[1000]), BestEffort, Token);
+                await a.Messages.SendAsync(Target.Node(b.Id), type, MessagePayload.FromBytes(new byte[100]), BestEffort, Token);
             }
         }
     }
