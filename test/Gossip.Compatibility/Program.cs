@@ -9,6 +9,7 @@
 //
 //   fill DIRECTORY            fills a silo's new store, and prints its contents and its files, as text
 //   large DIRECTORY           the same with a large store, from version 0.3 on
+//   values DIRECTORY          the same with values in Orleans' format and cookie keys, from version 0.4 on
 //   show DIRECTORY            prints the contents of a silo's store
 //   grow DIRECTORY            writes past the limit of version 0.2
 
@@ -42,6 +43,11 @@ switch (args)
             Console.WriteLine(string.Join('\n', await silo.DescribeAsync()));
         }
 
+        return 0;
+#endif
+#if VALUES
+    case ["values", var directory]:
+        Console.WriteLine(string.Join('\n', await StoredValues.WriteAsync(directory)));
         return 0;
 #endif
     default:

@@ -20,6 +20,8 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
     private const string Storage = "Default";
     private const int Grains = 10;
 
+    public IServiceProvider Services => host.Services;
+
     public GossipNode Node => host.Services.GetRequiredService<GossipNode>();
 
     private IDistributedCache Cache => host.Services.GetRequiredService<IDistributedCache>();
@@ -28,7 +30,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
 
     private IGrainStorage States => host.Services.GetRequiredKeyedService<IGrainStorage>(Storage);
 
-    public static async Task<StoredSilo> StartAsync(string directory)
+    public static async Task<StoredSilo> StartAsync(string directory, Action<IServiceCollection>? configure = null)
     {
         var ports = FreePorts.Find(2);
         var host = new HostBuilder().UseOrleans(silo => silo
@@ -40,7 +42,8 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
                 options.Table = new TableOptions { Founding = TableFounding.Single, DataDirectory = directory, OperationTimeout = TimeSpan.FromMinutes(1) };
             })
             .UseGossipReminders()
-            .AddGossipGrainStorage(Storage)).ConfigureServices(static services => services.AddGossipDistributedCache()).Build();
+            .AddGossipGrainStorage(Storage)).ConfigureServices(static services => services.AddGossipDistributedCache())
+            .ConfigureServices(services => configure?.Invoke(services)).Build();
         try
         {
             await host.StartAsync();
@@ -144,7 +147,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
 
     private static string Line(FormattableString line) => line.ToString(CultureInfo.InvariantCulture);
 
-    private static List<string> Pack(string directory, string folder) => [.. new DirectoryInfo(Path.Combine(directory, folder)).EnumerateFiles()
+    public static List<string> Pack(string directory, string folder) => [.. new DirectoryInfo(Path.Combine(directory, folder)).EnumerateFiles()
         .Where(static file => file.Name != "lock")
         .Select(file =>
         {

@@ -24,10 +24,10 @@ internal sealed class SiloProcess : IAsyncDisposable
     private int _lastNumber;
     private volatile bool _hasEnded;
 
-    private SiloProcess(SiloSettings settings, Process process)
+    private SiloProcess(SiloSettings settings, Process process, Action<string>? onLog)
     {
         (Settings, _process) = (settings, process);
-        _reading = Task.WhenAll(Task.Run(ReadAsync), Task.Run(ReadLogAsync));
+        _reading = Task.WhenAll(Task.Run(ReadAsync), Task.Run(() => ReadLogAsync(onLog)));
     }
 
     public SiloSettings Settings { get; }
@@ -51,7 +51,8 @@ internal sealed class SiloProcess : IAsyncDisposable
     /// <summary>Starts a silo.</summary>
     /// <param name="program">The assembly of this program.</param>
     /// <param name="settings">The settings of the silo.</param>
-    public static SiloProcess Start(string program, SiloSettings settings)
+    /// <param name="onLog">Gets each line of its log.</param>
+    public static SiloProcess Start(string program, SiloSettings settings, Action<string>? onLog = null)
     {
         string[] command = ["dotnet", "exec", program, SiloSettings.Argument, JsonSerializer.Serialize(settings)];
         command = settings.Network is { } network ? ["ip", "netns", "exec", network, .. command] : command;
@@ -61,7 +62,7 @@ internal sealed class SiloProcess : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        return new SiloProcess(settings, Process.Start(start)!);
+        return new SiloProcess(settings, Process.Start(start)!, onLog);
     }
 
     /// <summary>Starts a silo with this program.</summary>
@@ -181,10 +182,11 @@ internal sealed class SiloProcess : IAsyncDisposable
         }
     }
 
-    private async Task ReadLogAsync()
+    private async Task ReadLogAsync(Action<string>? onLog)
     {
         while (await _process.StandardError.ReadLineAsync() is { } text)
         {
+            onLog?.Invoke(text);
             lock (_log)
             {
                 _log.AppendLine(text);

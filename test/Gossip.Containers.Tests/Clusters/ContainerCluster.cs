@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using DotNet.Testcontainers.Builders;
 using DotNet.Testcontainers.Networks;
 using Gossip.Containers.Tests.Images;
+using Gossip.Tests;
 using Node;
 using Xunit;
 
@@ -79,9 +80,10 @@ internal sealed class ContainerCluster : IAsyncDisposable
             ["Gossip__Metadata__name"] = name,
             ["Gossip__Tags__0"] = int.IsEvenInteger(index) ? EvenTag : OddTag,
             ["Gossip__Table__Founding"] = index < _founders ? "Expect" : "Never",
+            ["Logging__LogLevel__Microsoft.AspNetCore"] = "Warning", // ten lines for each request would bury a failure
             ["DOTNET_gcServer"] = "0", // many share few cores
             ["DOTNET_TieredPGO"] = "0",
-            ["DOTNET_TC_CallCountThreshold"] = "1000", // as in .ci/run
+            ["DOTNET_TC_CallCountThreshold"] = "1000", // as in .ci/stages
             ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
         };
         if (index < _founders)
@@ -160,8 +162,7 @@ internal sealed class ContainerCluster : IAsyncDisposable
     /// <summary>Beside the results of the tests: the logs of all nodes, and what they did with the table.</summary>
     public async Task KeepLogsAsync()
     {
-        var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
-        var kept = Directory.CreateDirectory(Path.Combine(here.Parent!.Parent!.Parent!.Parent!.Parent!.FullName, "artifacts", "test-results", "containers", _network.Name)).FullName;
+        var kept = Directory.CreateDirectory(Path.Combine(ProcessLog.Folder, _network.Name)).FullName;
         foreach (var node in _nodes)
         {
             await File.WriteAllTextAsync(Path.Combine(kept, $"{node.Name}.log"), await node.ReadLogAsync(CancellationToken.None), CancellationToken.None);

@@ -5,6 +5,7 @@ using DotNet.Testcontainers.Builders;
 using DotNet.Testcontainers.Containers;
 using Gossip.Containers.Tests.Engine;
 using Node;
+using Xunit;
 
 namespace Gossip.Containers.Tests.Clusters;
 
@@ -14,6 +15,7 @@ internal sealed class NodeContainer : IDisposable
     private const string ControlFolder = "/control";
     private const string SocketName = "node.sock";
     private const string HistoryName = "history";
+    private const int LinesOfFailure = 60;
     private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(10);
 
     private readonly ContainerEngine _engine;
@@ -109,7 +111,7 @@ internal sealed class NodeContainer : IDisposable
     public async Task<SendReport[]> SendAsync(string tag, string text, CancellationToken cancellationToken)
     {
         using var answer = await _http.PostAsync(new Uri($"/send?tag={tag}&text={text}", UriKind.Relative), null, cancellationToken);
-        answer.EnsureSuccessStatusCode();
+        await DemandSuccessAsync(answer, cancellationToken);
         return (await answer.Content.ReadFromJsonAsync<SendReport[]>(cancellationToken))!;
     }
 
@@ -117,7 +119,7 @@ internal sealed class NodeContainer : IDisposable
     public async Task WorkAsync(bool isOn, CancellationToken cancellationToken)
     {
         using var answer = await _http.PostAsync(new Uri(isOn ? "/writing/start" : "/writing/stop", UriKind.Relative), null, cancellationToken);
-        answer.EnsureSuccessStatusCode();
+        await DemandSuccessAsync(answer, cancellationToken);
     }
 
     /// <summary>The complete history lines of each process of the node. A kill truncates the last line.</summary>
@@ -145,6 +147,16 @@ internal sealed class NodeContainer : IDisposable
         catch (Exception e) when (e is HttpRequestException or IOException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return null; // it starts, or has ended
+        }
+    }
+
+    /// <summary>An answer has no exception, so a failure shows the end of the log.</summary>
+    private async Task DemandSuccessAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
+    {
+        if (!answer.IsSuccessStatusCode)
+        {
+            var log = (await ReadLogAsync(cancellationToken)).Split('\n').TakeLast(LinesOfFailure);
+            Assert.Fail($"{Name} answered {answer.RequestMessage?.RequestUri} with {answer.StatusCode}. Its log ends with:\n{string.Join('\n', log)}");
         }
     }
 

@@ -48,7 +48,7 @@ public sealed partial class TierTests
            select new Source(parts.Key.Project, parts.Key.Name, string.Join('\n', parts)),
     ];
 
-    [GeneratedRegex(@"\b(GossipTestCluster|GossipNode\.StartAsync|Process\.Start|new Socket\(|SocketTransport\.Bind|TcpListener|TcpClient|UdpClient|FreePorts|InitializeMembershipTable"
+    [GeneratedRegex(@"\b(GossipTestCluster|GossipNode\.StartAsync|TestProcess|Process\.Start|new Socket\(|SocketTransport\.Bind|TcpListener|TcpClient|UdpClient|FreePorts|InitializeMembershipTable"
         + @"|WebApplication\.Create|TestClusterBuilder|Awaiting\.Until|new Thread\(|Thread\.Sleep|[hH]ost\.StartAsync|Task\.Delay\((?![^;]*(Infinite|[cC]lock|[tT]ime\b)))")]
     private static partial Regex RealThing();
 

@@ -1,3 +1,5 @@
+using Gossip.Tests;
+using Gossip.Tests.Wire;
 using Orleans.Bench.Silos;
 using Xunit;
 
@@ -72,8 +74,8 @@ internal sealed class ProcessCluster : IAsyncDisposable
     {
         // From test/Orleans.Clustering.Gossip.Tests/bin/<configuration>/<framework> to bench/Orleans.Bench/bin/<configuration>/<framework>.
         var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
-        var root = here.Parent!.Parent!.Parent!.Parent!.Parent!;
-        return SiloProcess.Start(Path.Combine(root.FullName, "bench", "Orleans.Bench", "bin", here.Parent.Name, here.Name, "Orleans.Bench.dll"), settings);
+        var program = Path.Combine(RepositoryFile.Folder, "bench", "Orleans.Bench", "bin", here.Parent!.Name, here.Name, "Orleans.Bench.dll");
+        return SiloProcess.Start(program, settings, new ProcessLog(settings.Name).Add);
     }
 
     private async Task WithinAsync(Func<CancellationToken, Task> wait)

@@ -20,7 +20,7 @@ internal sealed class TestProcess : IAsyncDisposable
     private readonly Task<string[]> _reading;
     private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private TestProcess(Process process, Action<string>? onLine)
+    private TestProcess(Process process, Action<string> onLine)
     {
         _process = process;
         _reading = Task.WhenAll(ReadAsync(process.StandardOutput, _lines.Writer, onLine), ReadAsync(process.StandardError, null, onLine));
@@ -55,7 +55,9 @@ internal sealed class TestProcess : IAsyncDisposable
     {
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         start.StandardOutputEncoding = Encoding.UTF8;
-        return new TestProcess(Process.Start(start)!, onLine);
+        var log = new ProcessLog(Path.GetFileNameWithoutExtension(start.FileName));
+        log.Add($"{start.FileName} {string.Join(' ', start.ArgumentList)}");
+        return new TestProcess(Process.Start(start)!, log.Add + onLine);
     }
 
     /// <summary>Starts a server of a Debian package, and waits until it is ready. Skips the test if the server is not installed.</summary>
@@ -190,14 +192,14 @@ internal sealed class TestProcess : IAsyncDisposable
     [DllImport("libc", EntryPoint = "kill")]
     private static extern int SendSignal(int process, int signal);
 
-    private async Task<string> ReadAsync(StreamReader reader, ChannelWriter<string>? lines, Action<string>? onLine)
+    private async Task<string> ReadAsync(StreamReader reader, ChannelWriter<string>? lines, Action<string> onLine)
     {
         var text = new StringBuilder();
         while (await reader.ReadLineAsync(CancellationToken.None).ConfigureAwait(false) is { } line)
         {
             text.Append(line).Append('\n');
             lines?.TryWrite(line);
-            onLine?.Invoke(line);
+            onLine(line);
             lock (_gate)
             {
                 _output.AppendLine(line);
