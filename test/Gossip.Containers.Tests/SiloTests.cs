@@ -31,6 +31,9 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
             await AwaitActiveAsync(cluster);
         }
 
+        // This also activates the sending grain on each new silo. For a first call, even to a stateless worker, Orleans asks its grain directory, and
+        // fails the call if the silo with that part of the directory dies.
+        await AssertTagsRouteAsync(cluster);
         await cluster.Nodes[0].KillAsync(Token);
         await cluster.AssertReachesAsync(cluster.Nodes[1], Even, cluster.Nodes[2]); // without waiting for the detection
         await AwaitActiveAsync(cluster);
