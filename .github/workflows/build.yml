@@ -12,9 +12,9 @@ on:
 permissions:
   contents: read
 
-env:
-  DOTNET_CLI_TELEMETRY_OPTOUT: 1
-  DOTNET_NOLOGO: 1
+defaults:
+  run:
+    shell: bash
 
 jobs:
   # A job of its own, so that an advisory does not hide the results of the tests.
@@ -26,13 +26,17 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet restore Orleans.Gossip.sln -p:StrictAudit=true
+      - run: .ci/run audit
 
   build:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, windows-latest, macos-latest]
+        include:
+          # All stages. Root installs the programs of the tests, and cuts networks.
+          - { os: ubuntu-latest, command: sudo -E env "PATH=$PATH" .ci/run }
+          - { os: windows-latest, command: .ci/run unit sockets pack }
+          - { os: macos-latest, command: .ci/run unit sockets pack }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
@@ -42,12 +46,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet format whitespace . --folder --verify-no-changes
-        if: runner.os == 'Linux'
-      - run: dotnet build Orleans.Gossip.sln
-      - run: dotnet test Orleans.Gossip.sln --no-build --logger trx --results-directory artifacts/test-results
-      - run: dotnet test Orleans.Gossip.sln --no-build --filter "Tier=Real&Category!=Long" --logger trx --results-directory artifacts/test-results
-      - run: dotnet pack Orleans.Gossip.sln -c Release -o packages
+      - run: ${{ matrix.command }}
       - uses: actions/upload-artifact@v5
         if: failure()
         with:

@@ -19,6 +19,14 @@ public sealed partial class WorkflowTests
         Assert.Empty(await Workshop.RunAsync(Build.Checkout, "actionlint", workflows));
     }
 
+    [Fact]
+    public void Workflows_test_only_through_the_stages_and_a_release_needs_all()
+    {
+        Assert.All(Directory.GetFiles(Folder), static workflow => Assert.DoesNotMatch("dotnet (test|run|build|format)", File.ReadAllText(workflow)));
+        Assert.Matches(@"os: ubuntu-latest, command: .* \.ci/run }", File.ReadAllText(Path.Combine(Folder, "build.yml")));
+        Assert.Matches(@"(?s)build:\s+needs: version\s+uses: \S+/build\.yml.*push:\s+needs: \[build,", File.ReadAllText(Path.Combine(Folder, "publish.yml")));
+    }
+
     /// <summary>The tool cannot be installed on a platform whose package is named, but was never published.</summary>
     [Fact]
     public void Publishing_packs_the_tool_for_each_of_its_platforms()

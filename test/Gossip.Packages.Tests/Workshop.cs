@@ -10,6 +10,9 @@ public sealed class Workshop : IDisposable
     /// <summary>Only keeps a test from hanging: a first restore downloads hundreds of packages, and builds give way to other tests.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(50);
 
+    /// <summary>The folder with the packages of this checkout, if <c>.ci/run</c> has made them already.</summary>
+    private static readonly string? Packed = Environment.GetEnvironmentVariable("GOSSIP_PACKAGES");
+
     private readonly string _root = Directory.CreateTempSubdirectory("gossip-packages-").FullName;
     private readonly Lazy<Task> _packing;
     private readonly string _compiler = $"gossip-{Guid.NewGuid():N}";
@@ -63,11 +66,14 @@ public sealed class Workshop : IDisposable
 
     private async Task PackAsync()
     {
-        var packages = Packages = NewFolder();
+        var packages = Packages = Packed ?? NewFolder();
         await File.WriteAllTextAsync(Path.Combine(_root, "nuget.config"), $"""<configuration><packageSources><add key="gossip" value="{packages}" /></packageSources></configuration>""");
 
-        // With the user's package cache: the projects of the checkout remember where it is.
-        await RunAsync(Sdk(Build.Checkout, ["pack", "Orleans.Gossip.sln", "-c", "Release", "-o", packages]), isPatient: true);
+        if (Packed is null)
+        {
+            // With the user's package cache: the projects of the checkout remember where it is.
+            await RunAsync(Sdk(Build.Checkout, ["pack", "Orleans.Gossip.sln", "-c", "Release", "-o", packages]), isPatient: true);
+        }
     }
 
     private ProcessStartInfo Sdk(string folder, string[] arguments)
