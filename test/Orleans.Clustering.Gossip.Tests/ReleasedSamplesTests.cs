@@ -6,27 +6,28 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Programs that were written for version 0.1 compile with this version. Old names only cause warnings.</summary>
+/// <summary>Programs that were written for versions 0.1 and 0.4 compile with this version. Old names only cause warnings.</summary>
 [Long]
 public class ReleasedSamplesTests
 {
-    private const string Released = "aaeff4e"; // version 0.1
     private const string Shared = "Shared";
-
-    /// <summary>A sample that needs a source generator.</summary>
-    private const string Generated = "UserMessages";
 
     /// <summary>
     /// The namespace that their projects import, and an alias, because most of them do not import the namespaces of Orleans as this compilation does.
     /// </summary>
     private const string Usings = "global using Samples; global using ClusterMember = Gossip.ClusterMember;";
 
-    [Fact]
-    public async Task Samples_of_the_released_version_compile_with_this_library()
+    /// <summary>Samples that need a source generator, a script's directives, or packages that these tests lack.</summary>
+    private static readonly string[] LeftOut = ["Backup", "Observability", "OrleansAspire", "Script", "UnitTests", "UserMessages", "WebFarm"];
+
+    [Theory]
+    [InlineData("aaeff4e")]
+    [InlineData("e6051433")]
+    public async Task Samples_of_the_released_version_compile_with_this_library(string commit)
     {
-        var files = await ReadAsync();
+        var files = await ReadAsync(commit);
         var shared = files.Where(static file => file.Folder == Shared).ToList();
-        var samples = files.Where(static file => file.Folder is not (Shared or Generated)).GroupBy(static file => file.Folder).ToList();
+        var samples = files.Where(static file => file.Folder != Shared && !LeftOut.Contains(file.Folder)).GroupBy(static file => file.Folder).ToList();
 
         Assert.True(samples.Count > 10, $"There are only {samples.Count} samples.");
         var errors = samples.SelectMany(sample => Compiler.Errors([.. sample.UnionBy(shared, static file => file.Name).Select(static file => Compiler.Parse(file.Text)), Compiler.Parse(Usings)])
@@ -35,13 +36,13 @@ public class ReleasedSamplesTests
     }
 
     /// <summary>Reads the source files of the samples out of the history of this repository.</summary>
-    private static async Task<List<(string Folder, string Name, string Text)>> ReadAsync()
+    private static async Task<List<(string Folder, string Name, string Text)>> ReadAsync(string commit)
     {
-        using var git = Process.Start(new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "archive", Released, "samples"]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var git = Process.Start(new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "archive", commit, "samples"]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         using var archive = new MemoryStream();
         await git.StandardOutput.BaseStream.CopyToAsync(archive, TestContext.Current.CancellationToken);
         await git.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Skipping.Unless(git.ExitCode == 0, $"This copy of the source has no commit {Released}. Clone the repository with its history.");
+        Skipping.Unless(git.ExitCode == 0, $"This copy of the source has no commit {commit}. Clone the repository with its history.");
 
         archive.Position = 0;
         using var entries = new TarReader(archive);

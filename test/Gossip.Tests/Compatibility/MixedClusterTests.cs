@@ -15,6 +15,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     private const string Released = "aaeff4e"; // version 0.1
     private const string ReleasedWithStore = "09ecb2bd"; // version 0.2
     private const string ReleasedWithShares = "787626ae"; // version 0.3
+    private const string ReleasedWithNames = "e6051433"; // version 0.4
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -56,6 +57,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [Theory]
     [InlineData(ReleasedWithStore)]
     [InlineData(ReleasedWithShares)]
+    [InlineData(ReleasedWithNames)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
         var (assembly, key) = (await source.GetAssemblyAsync(commit), GossipKeys.Generate());
@@ -74,7 +76,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
 
         var named = Assert.Single((await ours[0].Messages.SendAsync(Target.Node(first.Id), new Version(1, 2), cancellationToken: Token)).Targets);
         Assert.Equal(SendOutcome.NoHandler, named.Outcome);
-        Assert.Contains("upgrade that node", named.Error, StringComparison.Ordinal);
+        Assert.Contains(commit == ReleasedWithNames ? "System.Version" : "upgrade that node", named.Error, StringComparison.Ordinal);
 
         await ours[0].Store.SetAsync("during", "green", cancellationToken: Token);
         Assert.Equal("green", await second.DoAsync("get during"));
@@ -97,6 +99,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(Released, false)]
     [InlineData(ReleasedWithStore, true)]
     [InlineData(ReleasedWithShares, true)]
+    [InlineData(ReleasedWithNames, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
         var assembly = await source.GetAssemblyAsync(commit);

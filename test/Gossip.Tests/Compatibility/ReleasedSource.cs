@@ -34,7 +34,7 @@ internal sealed class ReleasedSource : IDisposable
                 file.CopyTo(Path.Combine(program, file.Name), overwrite: true);
             }
 
-            await DemandAsync("dotnet", "build", program, "--disable-build-servers", "-p:RunAnalyzers=false", "-v:q", "-tl:off");
+            await DemandAsync("dotnet", "build", program, "-maxcpucount:1", "-p:RunAnalyzers=false", "-v:q", "-tl:off");
             return source;
         }
         catch

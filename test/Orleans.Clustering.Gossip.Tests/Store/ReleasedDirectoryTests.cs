@@ -1,13 +1,16 @@
 using System.Diagnostics;
 using System.Globalization;
+using Gossip;
 using Gossip.Compatibility;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
+using Microsoft.AspNetCore.DataProtection;
 using Xunit;
+using static Gossip.Compatibility.StoredValues;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Opens data directories that silos of versions 0.2 and 0.3 wrote (see test/Gossip.Compatibility).</summary>
+/// <summary>Opens data directories that silos of versions 0.2 to 0.4 wrote (see test/Gossip.Compatibility).</summary>
 [Real]
 public sealed class ReleasedDirectoryTests : IDisposable
 {
@@ -23,8 +26,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [Fact]
     public async Task Full_store_opens_whole_grows_past_its_limit_and_opens_again()
     {
-        var text = RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", "silo-09ecb2bd.txt");
-        var stored = StoredSilo.Unpack(text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), _directory);
+        var stored = Unpack("09ecb2bd");
         Assert.Equal(["reminder", "state", "lock", "entry"], stored.Select(static line => line.Split(' ')[0]).Distinct());
         var token = long.Parse(stored.Single(static line => line.StartsWith("lock held ", StringComparison.Ordinal)).Split(' ')[2], CultureInfo.InvariantCulture);
         stored = [.. stored.Where(OutlivesLease)];
@@ -58,14 +60,31 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [Fact]
     public async Task Large_store_opens_with_the_entries_that_0_3_had_not_evicted()
     {
-        var text = RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", "silo-787626ae.txt");
-        var stored = StoredSilo.Unpack(text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), _directory);
+        var stored = Unpack("787626ae");
         Assert.Equal(2, VersionOf("coordination"));
 
         await using var silo = await StoredSilo.StartAsync(_directory);
 
         Assert.Equal(stored.Select(static line => line.TrimEnd()), (await silo.DescribeAsync()).Select(static line => line.TrimEnd()));
     }
+
+    [Fact]
+    public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole()
+    {
+        var cookie = Assert.Single(Unpack("e6051433")).Split(' ')[1];
+
+        await using var silo = await StartAsync(_directory);
+
+        var (store, priced) = (silo.Node.Store, new PricedItem("tea") { Price = 3 });
+        Assert.Equal(new Item("tea"), await store.GetAsync<Item>("plain", Token));
+        Assert.Equal(priced, await store.GetAsync<Item>("derived", Token));
+        Assert.Equal(priced, await store.GetAsync<PricedItem>("internal", Token));
+        Assert.Equal([7, new Item("tea")], (await store.GetAsync<Audit>("objects", Token))!.Details.Values);
+        Assert.Equal("signed in", Cookies(silo).Unprotect(cookie));
+    }
+
+    private string[] Unpack(string commit) => StoredSilo.Unpack(
+        RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", $"silo-{commit}.txt").Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), _directory);
 
     private static bool OutlivesLease(string line) => !line.StartsWith("lock ", StringComparison.Ordinal) && !line.StartsWith("entry bound ", StringComparison.Ordinal);
 

@@ -1,0 +1,21 @@
+using System.Diagnostics;
+using Gossip.Tests.Wire;
+using Xunit;
+
+namespace Gossip.Tests.Compatibility;
+
+/// <summary>The build holds the code against <c>PublicAPI.Shipped.txt</c>. This holds those files against a release, so that deleting a line hides no break.</summary>
+[Long]
+public sealed class ReleasedApiTests
+{
+    [Fact]
+    public async Task Every_public_member_of_0_4_is_still_shipped()
+    {
+        var (exitCode, released, errors) = await TestProcess.RunAsync(
+            new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "grep", "-h", "", "e6051433", "--", "src/*/PublicAPI.*.txt"]));
+        Skipping.Unless(exitCode == 0, $"Clone the repository with its history. {errors}");
+        var lines = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "src"), "PublicAPI.*.txt", SearchOption.AllDirectories).SelectMany(File.ReadLines).ToHashSet();
+
+        Assert.DoesNotContain(released.Split('\n', StringSplitOptions.RemoveEmptyEntries), member => !lines.Contains(member) || lines.Contains($"*REMOVED*{member}"));
+    }
+}
