@@ -8,12 +8,10 @@ namespace Gossip.Containers.Tests;
 [Real]
 public sealed class DiscoveryTests(NodeImage image) : ContainerTest(image)
 {
-    [Theory]
-    [InlineData(3)]
-    [InlineData(5)]
-    [InlineData(10)]
-    public async Task Containers_find_each_other_by_name_and_send_by_tag(int nodes)
+    [Fact]
+    public async Task Containers_find_each_other_by_name_and_send_by_tag()
     {
+        const int nodes = 10; // all other tests begin with three or five
         var cluster = await StartAsync(nodes);
         await ContainerCluster.AwaitAsync(cluster.Nodes, report => report.Members.Length == nodes
             && Array.TrueForAll(report.Members, static member => member.Tags is [ContainerCluster.EvenTag] or [ContainerCluster.OddTag]));

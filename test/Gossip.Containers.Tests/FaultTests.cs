@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Containers.Tests;
 
-/// <summary>Tests five nodes that use the table while some are killed, paused, disconnected or restarted.</summary>
+/// <summary>Tests five nodes that use the table while one is killed. <see cref="SoakTests"/> plays the other faults of containers.</summary>
 [Real]
 public sealed class FaultTests(NodeImage image) : ContainerTest(image)
 {
@@ -34,56 +34,6 @@ public sealed class FaultTests(NodeImage image) : ContainerTest(image)
 
         await TableUse.BeginAsync([victim]);
         await TableUse.AwaitCommitsAsync([victim]);
-        Assert.True(await TableUse.EndAsync(cluster) > 0);
-    }
-
-    [Fact]
-    public async Task Paused_node_is_declared_dead_and_rejoins_after_it_resumes()
-    {
-        var cluster = await StartAsync(Nodes);
-        await TableUse.BeginAsync(cluster.Nodes);
-        var victim = cluster.Nodes[^1];
-        await victim.PauseAsync(Token);
-        await cluster.AwaitAllSeeAllAsync();
-
-        await victim.UnpauseAsync(Token);
-        await cluster.AwaitAllSeeAllAsync();
-        await TableUse.AwaitCommitsAsync(cluster.Nodes);
-        Assert.True(await TableUse.EndAsync(cluster) > 0);
-    }
-
-    [Fact]
-    public async Task Disconnected_node_is_declared_dead_and_rejoins_later()
-    {
-        var cluster = await StartAsync(Nodes);
-        await TableUse.BeginAsync(cluster.Nodes);
-        var victim = cluster.Nodes[0];
-        var others = cluster.Nodes.Skip(1).ToArray();
-        await cluster.DisconnectAsync(victim);
-        await ContainerCluster.AwaitAllSeeAsync(others);
-        await ContainerCluster.AwaitAsync([victim], report => ContainerCluster.Alive(report).SequenceEqual([victim.Name]));
-
-        await cluster.ConnectAsync(victim);
-        await cluster.AwaitAllSeeAllAsync();
-        await TableUse.AwaitCommitsAsync(cluster.Nodes);
-        Assert.True(await TableUse.EndAsync(cluster) > 0);
-    }
-
-    [Fact]
-    public async Task Rolling_restart_keeps_the_cluster_and_its_table_working()
-    {
-        var cluster = await StartAsync(Nodes);
-        await TableUse.BeginAsync(cluster.Nodes);
-        foreach (var node in cluster.Nodes)
-        {
-            await node.StopAsync(Token);
-            await cluster.AwaitAllSeeAllAsync();
-            await node.StartAsync(Token);
-            await cluster.AwaitAllSeeAllAsync();
-            await TableUse.BeginAsync([node]);
-            await TableUse.AwaitCommitsAsync(cluster.Nodes);
-        }
-
         Assert.True(await TableUse.EndAsync(cluster) > 0);
     }
 

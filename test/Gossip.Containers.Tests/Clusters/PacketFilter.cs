@@ -25,7 +25,7 @@ internal static class PacketFilter
     }
 
     /// <summary>From now on no packet of these gets to those; the other way is left as it is.</summary>
-    public static async Task BlockAsync(IEnumerable<NodeContainer> senders, IEnumerable<NodeContainer> receivers)
+    private static async Task BlockAsync(IEnumerable<NodeContainer> senders, IEnumerable<NodeContainer> receivers)
     {
         var sources = await Task.WhenAll(senders.Select(AddressAsync));
         foreach (var receiver in receivers)
