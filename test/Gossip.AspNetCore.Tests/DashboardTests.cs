@@ -78,7 +78,8 @@ public sealed class DashboardTests
     [Long]
     public async Task Events_show_200_members_at_work()
     {
-        await using var cluster = await GossipTestCluster.StartAsync([.. Enumerable.Range(0, 200).Select(static number => $"n{number}")]);
+        await using var cluster = await GossipTestCluster.StartAsync(
+            Enumerable.Range(0, 200).Select(static number => $"n{number}"), static options => options.Table = null, cancellationToken: Cancel);
         await using var application = await StartAsync(cluster["n0"]);
         using var client = new HttpClient();
         using var events = new StreamReader(await client.GetStreamAsync(application.Urls.First() + "/cluster/events", Cancel));

@@ -89,7 +89,7 @@ public sealed class Workshop : IDisposable
         // No server of the build outlives the tests. They share a compiler of their own, because starting one costs more than most projects do.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["UseSharedCompilation"] = "true";
-        start.Environment["SharedCompilationId"] = _compiler;
+        start.Environment.TryAdd("SharedCompilationId", _compiler); // .ci/run has one that is warm
         return start;
     }
 
